@@ -1,4 +1,4 @@
-/* Helpers for the parts of sync-changes.c. */
+/* Helpers for file descriptors in a server that acts as the user of a client. */
 #ifndef SFO_DESCRIPTORS_H
 #define SFO_DESCRIPTORS_H
 
@@ -14,18 +14,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static bool is_smbd(void) {
+static inline bool is_smbd(void) {
     return strcmp(program_invocation_short_name, "smbd") == 0;
 }
 
-static void close_quietly(int fd) {
+static inline void close_quietly(int fd) {
     int saved = errno;
     close(fd);
     errno = saved;
 }
 
 /* The thread acts as the client's user, who may change what it cannot read. The server never gets the descriptor. */
-static int open_as_root(int directory, const char *path, int flags) {
+static inline int open_as_root(int directory, const char *path, int flags) {
     int fd = REAL(openat)(directory, path, flags | O_CLOEXEC);
     if (fd < 0 && errno == EACCES) {
         uid_t user = setfsuid(0);
@@ -35,7 +35,7 @@ static int open_as_root(int directory, const char *path, int flags) {
     return fd;
 }
 
-static int open_parent(int directory, const char *path) {
+static inline int open_parent(int directory, const char *path) {
     char parent[PATH_MAX];
     size_t end = strlen(path);
     while (end > 1 && path[end - 1] == '/') end--;
@@ -45,7 +45,7 @@ static int open_parent(int directory, const char *path) {
 }
 
 /* For some NFS file handles, the kernel knows no path and reports "/". */
-static bool path_of(int fd, char path[static PATH_MAX]) {
+static inline bool path_of(int fd, char path[static PATH_MAX]) {
     char link[32];
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t size = readlink(link, path, PATH_MAX - 1);
@@ -53,7 +53,7 @@ static bool path_of(int fd, char path[static PATH_MAX]) {
     return size > 0;
 }
 
-static bool writes_through(int fd) {
+static inline bool writes_through(int fd) {
     int flags = fcntl(fd, F_GETFL);
     return flags >= 0 && flags & O_DSYNC;
 }

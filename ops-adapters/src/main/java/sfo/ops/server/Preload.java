@@ -21,6 +21,7 @@ public enum Preload {
     DRAIN_CLIENTS("drain-clients.so"),
     LINUX_HANDLES("linux-handles.so"),
     WHOLE_LISTINGS("whole-listings.so"),
+    GUARD_SHARES("guard-shares.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
     GANESHA_RECOVERY("ganesha-recovery.so"),
     GANESHA_ACCESS("ganesha-access.so"),
@@ -37,6 +38,9 @@ public enum Preload {
      * {@code unproved.h}), and smb.conf includes it.
      */
     public static final String UNPROVED = "unproved";
+
+    /** A server's file with the settings that stand in for {@link #GUARD_SHARES}. It is the last part of smb.conf. */
+    public static final String UNGUARDED = "unguarded";
 
     public final String file;
 
@@ -72,7 +76,7 @@ public enum Preload {
     }
 
     /** Lets the running servers rely on their libraries, if they run exactly the code that has just passed the self-test. */
-    public static void endCaution(GroupServers servers, String kind) throws HostException, IOException {
+    public static synchronized void endCaution(GroupServers servers, String kind) throws HostException, IOException {
         for (Server server : servers.all(kind)) {
             boolean tested = Files.exists(server.file(UNPROVED))
                     && servers.processes(server).stream()
@@ -86,8 +90,21 @@ public enum Preload {
             }
             if (tested) {
                 RunFiles.write(server.file(UNPROVED), "");
+                if (isGuarded(server)) {
+                    RunFiles.write(server.file(UNGUARDED), "");
+                }
             }
         }
+    }
+
+    /** Makes the settings apply for as long as the server cannot rely on {@link #GUARD_SHARES}. */
+    public static synchronized void substituteForGuard(Server server, String settings) throws HostException {
+        RunFiles.write(server.file(UNGUARDED), isGuarded(server) ? "" : settings);
+    }
+
+    private static boolean isGuarded(Server server) throws HostException {
+        return Files.exists(server.file(GUARD_SHARES.file))
+                && RunFiles.read(server.file(UNPROVED)).isEmpty();
     }
 
     /** Copies a bundled library or program to the server's directory. */

@@ -22,7 +22,7 @@ final class ConfChange {
     }
 
     /** Parses each section's parameters. Omits those that can change without a restart or a new connection. */
-    private static Map<String, Map<String, String>> parse(String config) {
+    static Map<String, Map<String, String>> parse(String config) {
         Map<String, Map<String, String>> sections = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         SmbConf.sections(SmbConf.withoutConnectionSettings(config).replace(SmbConf.NO_DIRECTORY_LEASES, ""))
                 .forEach((name, text) -> {

@@ -45,7 +45,7 @@ public final class SmbConf {
     private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
 
     private static final Pattern CONNECTION_SETTING =
-            Pattern.compile("(?m)^ +(server min protocol|map to guest|include) = .*\n");
+            Pattern.compile("(?m)^ +(server min protocol|map to guest|restrict anonymous|include) = .*\n");
 
     private SmbConf() {}
 
@@ -90,8 +90,11 @@ public final class SmbConf {
         global.put("server min protocol", "SMB2_02");
         global.put("disable netbios", "yes");
         global.put("smb ports", "445");
+        boolean guests = server.shares().stream().anyMatch(Share::guest);
         // Windows reaches a guest share by logging on under its own user's name, which the server does not know.
-        global.put("map to guest", server.shares().stream().anyMatch(Share::guest) ? "Bad User" : "Never");
+        global.put("map to guest", guests ? "Bad User" : "Never");
+        // Level 1 would keep guests from listing the shares, so guard-shares.so hides the users from them instead.
+        global.put("restrict anonymous", guests ? "0" : "2");
         ServerSettings settings = server.settings().orElse(ServerSettings.DEFAULT.withRelaxed(true));
         global.put("sync always", settings.relaxed() || settings.unmodified() ? "yes" : "no");
         global.put("include", folder.resolve(Preload.UNPROVED));
@@ -144,6 +147,8 @@ public final class SmbConf {
                         share, Objects.requireNonNull(server.mounts().get(share.volume()))));
             }
         }
+        // This comes last, because the file overrides parameters of the shares above.
+        line(out, "include", folder.resolve(Preload.UNGUARDED));
         return out.toString();
     }
 

@@ -13,6 +13,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.FlushRules;
 import sfo.ops.server.GroupServers;
@@ -43,7 +44,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
      * The configuration that the running server has loaded; differs from {@link #CONF} only while a change is under
      * way.
      */
-    private static final String LOADED = "smb.conf.loaded";
+    static final String LOADED = "smb.conf.loaded";
 
     private final Exec exec;
     private final GroupServers servers;
@@ -201,11 +202,13 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             exec.need(call, inView(server, PersistentHandles.prepareMtab(servers, server, resource)), "");
         }
         exec.need(call, inView(server, pinModules(server, config)), "");
+        GuardedShares.update(server, config, resource.mounts().values());
         Path conf = server.file(CONF);
         RunFiles.write(conf, ConfChange.withResets(config, RunFiles.read(conf)));
         exec.tell(call, "smbcontrol", "-s", conf.toString(), "all", "reload-config");
         if (GuestOwner.isNeeded(config) && !GuestOwner.isNeeded(loaded)) {
             GuestOwner.map(exec, server, call);
+            endShareListers(server, call);
         }
         disconnectAffected(server, change, call);
         if (!there.equals(loaded)) {
@@ -214,6 +217,16 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         FlushRules.update(server, config);
         RunFiles.write(server.file(LOADED), config);
         return true;
+    }
+
+    /** Ends the helpers that list the shares, because they would go on refusing guests. Samba starts them on demand. */
+    private void endShareListers(Server server, Call call) throws HostException {
+        List<ProcessHandle> helpers = servers.processes(server).stream()
+                .filter(process -> process.info().command().orElse("").contains("/rpcd_classic"))
+                .toList();
+        helpers.forEach(ProcessHandle::destroyForcibly);
+        Poll.QUICKLY.until(
+                call, "ending Samba's rpcd_classic", () -> helpers.stream().noneMatch(ProcessHandle::isAlive));
     }
 
     private void disconnectAffected(Server server, ConfChange change, Call call) throws HostException {
@@ -240,8 +253,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         servers.stop(server, GRACE, call);
         SmbConf.write(server, config);
         FlushRules.install(server, config);
-        List<Preload> libraries =
-                new ArrayList<>(List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES, Preload.WHOLE_LISTINGS));
+        List<Preload> libraries = new ArrayList<>(
+                List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES, Preload.WHOLE_LISTINGS, Preload.GUARD_SHARES));
         List<String> command = new ArrayList<>(pinModules(server, config));
         command.addAll(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
         if (config.contains(PersistentHandles.GLOBAL)) {
@@ -256,6 +269,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             libraries.add(Preload.SYNC_CHANGES);
         }
         command.addAll(Preload.prepare(servers, server, config.contains(Preload.UNMODIFIED) ? List.of() : libraries));
+        GuardedShares.install(server, config, resource.mounts().values());
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         command.add(GuestOwner.KEEP_MAPPING);
         servers.start(server, PORT, command, visibleDirectories(resource), call);
@@ -263,6 +277,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (synced) {
             Preload.requireSynced(servers, server, rest);
         }
+        GuardedShares.verify(servers, server, config, resource.mounts().values());
         if (GuestOwner.isNeeded(config)) {
             GuestOwner.map(exec, server, rest);
         }

@@ -5,6 +5,7 @@ import static sfo.ops.share.smb.Smb2File.bytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -17,9 +18,13 @@ import sfo.ops.server.Scratch;
 import sfo.ops.server.Trial;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.SmbModules;
 import sfo.protocol.plan.Resource.SmbServer;
 
-/** Makes each kind of change through Samba. The information classes and control codes are from MS-FSCC. */
+/**
+ * Makes each kind of change through Samba, and asks for what it must refuse. The information classes and control codes
+ * are from MS-FSCC.
+ */
 public record SmbTrial(Exec exec) implements Trial {
     private static final int BASIC = 4;
     private static final int RENAME = 10;
@@ -54,7 +59,8 @@ public record SmbTrial(Exec exec) implements Trial {
 
     @Override
     public String consequence() {
-        return "Samba runs with sync always, but a power cut may lose acknowledged changes other than writes";
+        return "Samba shows no Previous Versions and runs with sync always, but a power cut may lose acknowledged changes"
+                + " other than writes";
     }
 
     @Override
@@ -62,9 +68,11 @@ public record SmbTrial(Exec exec) implements Trial {
         Path data = Files.createDirectory(scratch.root.resolve("data"));
         Map<String, String> options = Map.of("force user", "root", "strict allocate", "yes");
         Share share = new Share("s", Share.Protocol.SMB, Scratch.VOLUME, "data", false, true, List.of(), 1, options);
+        Map<String, String> versions = Map.of("force user", "root", SmbModules.PREVIOUS_VERSIONS, "btrfs");
+        Share root = new Share("root", Share.Protocol.SMB, Scratch.VOLUME, ".", false, true, List.of(), 2, versions);
         SmbServer server = new SmbServer(
                 scratch.group,
-                List.of(share),
+                List.of(share, root),
                 scratch.mounts(),
                 scratch.root + "/state",
                 Optional.empty(),
@@ -79,6 +87,50 @@ public record SmbTrial(Exec exec) implements Trial {
             attributes(scratch, file, data.resolve("file"));
             copy(scratch, file, new Smb2File(client), data.resolve("copy"));
             names(scratch, file, data);
+
+            Smb2.need("tree connect", client.tree("localhost", root.name()), 0);
+            ownFiles(scratch, file);
+            if (InstalledModules.has(PreviousVersions.MODULE)) {
+                versions(scratch, file);
+            }
+            Smb2.need("tree connect", client.tree("localhost", "IPC$"), 0);
+            scratch.expect("hiding the users from guests", isDenied(() -> file.open("samr")));
+        }
+    }
+
+    private static void ownFiles(Scratch scratch, Smb2File file) throws IOException {
+        Path luns = Files.createDirectory(scratch.root.resolve("luns"));
+        Files.createFile(luns.resolve("lun"));
+        file.open("");
+        scratch.expect("hiding the LUNs", file.lists("data") && !file.lists("luns"));
+        scratch.expect("refusing to open a LUN", isDenied(() -> file.open("luns\\lun")));
+        scratch.expect("refusing to create a LUN", isDenied(() -> file.create("luns\\new")));
+        scratch.expect("refusing to create a directory", isDenied(() -> file.createDirectory("luns\\directory")));
+        file.create("file");
+        scratch.expect("refusing to link", isDenied(() -> file.set(LINK, newName("luns\\link"))));
+        scratch.expect("refusing to rename", isDenied(() -> file.set(RENAME, newName("luns\\renamed"))));
+    }
+
+    private static void versions(Scratch scratch, Smb2File file) throws IOException {
+        String snapshot = ".snapshots/test-2001-01-01T000000.000Z";
+        Path old = Files.createDirectories(scratch.root.resolve(snapshot));
+        Files.createFile(old.resolve("deleted"));
+        Files.createFile(old.resolve("closed"));
+        // The share acts as root, because a guest may be unable to reach the run directory. A loop stops even root.
+        Files.createSymbolicLink(scratch.root.resolve("closed"), Path.of("closed"));
+        scratch.expect("opening a previous version", !isDenied(() -> file.openVersion("deleted", SOME_TIME)));
+        scratch.expect("refusing a closed version", isDenied(() -> file.openVersion("closed", SOME_TIME)));
+        scratch.expect(
+                "refusing a path into a snapshot",
+                isDenied(() -> file.open(snapshot.replace('/', '\\') + "\\deleted")));
+    }
+
+    private static boolean isDenied(Scratch.Request request) throws IOException {
+        try {
+            request.send();
+            return false;
+        } catch (AccessDeniedException denied) {
+            return true;
         }
     }
 

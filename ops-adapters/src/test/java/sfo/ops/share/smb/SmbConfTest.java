@@ -141,7 +141,6 @@ class SmbConfTest {
         assertThat(SmbConf.render(server, RUN, false)).isEqualTo(plain);
         String shown = SmbConf.render(server, RUN, true);
         assertThat(shown).contains("shadow_copy2");
-        assertThat(SmbConf.sections(shown).values().stream().map(PreviousVersions::without))
-                .containsExactlyElementsOf(SmbConf.sections(plain).values());
+        assertThat(ConfChange.parse(shown)).isEqualTo(ConfChange.parse(plain));
     }
 }
