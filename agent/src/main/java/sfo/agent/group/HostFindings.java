@@ -80,7 +80,7 @@ final class HostFindings {
                                 ? List.of()
                                 : DrillRules.findings(
                                         group, around.host().drills().flatMap(drills -> drills.last(group.name()))),
-                        () -> around.host().probeShares(group, served, call),
+                        () -> around.host().probeShares(group),
                         () -> served ? around.host().probeServers(group, call) : List.of(),
                         () -> served ? around.host().unusable(group, call) : List.of())
                 .map(around.runner()::blocking);

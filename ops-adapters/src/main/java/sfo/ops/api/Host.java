@@ -119,8 +119,8 @@ public interface Host {
         return List.of();
     }
 
-    /** Reads the shares' directories to find problems. Only {@code sfo check} calls this, because of its cost. */
-    default List<Reason> probeShares(GroupDefinition group, boolean served, Call call) throws HostException {
+    /** What this host lacks for the group's shares. */
+    default List<Reason> probeShares(GroupDefinition group) throws HostException {
         return List.of();
     }
 

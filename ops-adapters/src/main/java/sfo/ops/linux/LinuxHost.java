@@ -474,11 +474,9 @@ public final class LinuxHost implements Host, AutoCloseable {
     }
 
     @Override
-    public List<Reason> probeShares(GroupDefinition group, boolean served, Call call) throws HostException {
-        boolean kernel = group.byKernel().contains(KernelServer.NFS);
+    public List<Reason> probeShares(GroupDefinition group) throws HostException {
         List<Reason> found = new ArrayList<>(NfsFindings.ofDefaultLocks(settings.appliance(), group));
-        found.addAll(new NfsFindings()
-                .of(settings.appliance(), group.shares(), kernel, served ? mounts(group) : Map.of(), call));
+        found.addAll(NfsFindings.ofRequiredLocks(settings.appliance(), group.shares()));
         return found;
     }
 
@@ -506,6 +504,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         found.addAll(permissions(group).findings(call));
         found.addAll(ReservationFindings.of(group, this::mountPoint, call));
         found.addAll(new NfsGrace(servers, group.name()).expected());
+        found.addAll(NfsFindings.ofAccess(servers, group.name()));
         return found;
     }
 

@@ -112,7 +112,8 @@ public final class SharePermissions {
                     found.add(ReasonCode.ACCESS_OPEN.warns(
                             "every account on the appliance can read the files of share " + share.name() + " in "
                                     + path,
-                            "run: sfo share set " + group.name() + " " + share.arguments() + " --write '*'"));
+                            "run: sfo share set " + group.name() + " " + share.arguments()
+                                    + " --write '*' (this admits no further user)"));
                 }
             }
         } catch (IOException e) {

@@ -540,8 +540,8 @@ public enum ReasonCode {
             Weight.WARNS),
     NFS_ACL_IGNORED(
             Area.HOST,
-            "An NFS export contains a POSIX ACL that the installed NFS-Ganesha cannot enforce",
-            "Use the [kernel server](../shares/nfs-locks.md#posix-acls), or set `Disable_ACL=true` on the export",
+            "NFS-Ganesha runs without the library that [enforces POSIX ACLs](../shares/nfs-locks.md#posix-acls) and hides the agent's directories",
+            "Restart the server with `sfo move`. If AppArmor or SELinux confines it, allow `/run/ganesha-access.so` first",
             Weight.WARNS),
     NFS_GRACE(
             Area.HOST,

@@ -342,10 +342,6 @@ final class ShareCommands extends CommandGroup {
                 throw new Session.Usage("--read-only cannot be combined with --read-write");
             }
             options.putAll(access.options(readOnly, clients != null));
-            // Naming writers makes a share writable.
-            boolean writable =
-                    readWrite || !options.getOrDefault(Rights.WRITE, Rights.ALL).matches("\\*?");
-            Optional<Boolean> only = readOnly || writable ? Optional.of(readOnly) : Optional.empty();
             Optional<List<String>> given = access.everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
             given.ifPresent(this::checkSyntax);
             if (durability != null) {
@@ -354,7 +350,7 @@ final class ShareCommands extends CommandGroup {
             if (continuous != null) {
                 options.put(ContinuousShares.OPTION, continuous ? "yes" : "");
             }
-            if (only.isEmpty() && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
+            if (!readOnly && !readWrite && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
                 throw new Session.Usage(
                         "nothing to change: expected --write, --read, --read-only, --read-write, --guest, --no-guest,"
                                 + " --continuous, --no-continuous, --durability, --client, --everyone, --mount-path or --option");
@@ -363,6 +359,14 @@ final class ShareCommands extends CommandGroup {
             Share.Protocol protocol = protocol(named);
             Optional<Share> before =
                     named.stream().filter(share -> share.protocol() == protocol).findFirst();
+            // Naming other writers makes a share writable.
+            String writers = options.getOrDefault(Rights.WRITE, "");
+            boolean writable = readWrite
+                    || (!List.of("", Rights.ALL).contains(writers)
+                            && before.filter(share ->
+                                            writers.equals(share.options().get(Rights.WRITE)))
+                                    .isEmpty());
+            Optional<Boolean> only = readOnly || writable ? Optional.of(readOnly) : Optional.empty();
             boolean staysReadOnly = only.or(() -> before.map(Share::readOnly)).orElse(false);
             Map<String, String> derived = export.paths(protocol, name);
             Optional<List<String>> allowed = given.map(list -> clients(protocol, list, staysReadOnly, derived));

@@ -131,6 +131,9 @@ public final class ExposureRules {
         if (share.isIn(Share.SNAPSHOTS) || share.isIn(Share.ZFS_SNAPSHOTS)) {
             return Optional.of("snapshots, which keep the permissions of their time");
         }
+        if (share.isIn(Share.RECORDS)) {
+            return Optional.of("the group's passwords and records");
+        }
         if (share.isIn(Share.LUNS)) {
             return Optional.of("the files of LUNs");
         }

@@ -2,6 +2,7 @@ package sfo.agent.rules.access;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import sfo.protocol.model.Audience;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -69,8 +70,20 @@ public final class OpenAccess {
             }
         }
         return List.of(open, insecure, versions, closed).stream()
-                .flatMap(kind -> kind.stream().limit(SHOWN))
+                .flatMap(OpenAccess::abridged)
                 .toList();
+    }
+
+    private static Stream<Reason> abridged(List<Reason> kind) {
+        return kind.size() <= SHOWN
+                ? kind.stream()
+                : Stream.concat(
+                        kind.stream().limit(SHOWN),
+                        Stream.of(new Reason(
+                                kind.get(0).code(),
+                                Reason.Weight.WARNS,
+                                "the same holds for " + (kind.size() - SHOWN) + " more shares or targets",
+                                "they are named once those above are corrected")));
     }
 
     private static Reason everyone(String name, String set, String options) {

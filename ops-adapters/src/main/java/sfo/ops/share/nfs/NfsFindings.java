@@ -3,8 +3,6 @@ package sfo.ops.share.nfs;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.Preload;
@@ -15,9 +13,10 @@ import sfo.protocol.model.Share;
 
 /** What {@code sfo check} reports about a group's NFS exports on this appliance. */
 public final class NfsFindings {
+    private NfsFindings() {}
+
     /** Reports what this appliance lacks for the exports that ask for NFSv3 locks. */
-    public List<Reason> of(String appliance, List<Share> shares, boolean kernel, Map<String, String> mounts, Call call)
-            throws HostException {
+    public static List<Reason> ofRequiredLocks(String appliance, List<Share> shares) throws HostException {
         List<Share> exports = shares.stream()
                 .filter(share -> share.protocol() == Share.Protocol.NFS)
                 .toList();

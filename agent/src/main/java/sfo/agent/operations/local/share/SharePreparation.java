@@ -102,14 +102,15 @@ final class SharePreparation {
      */
     void prepare(Directories directories, Predicate<Share> repeated) throws HostException {
         List<Share> served = served();
+        if (directories == Directories.REQUIRED) {
+            host.prepareShares(after, served, true);
+        }
         if (host.userAccounts().isPresent()
                 && changed.stream().anyMatch(share -> Rights.of(share).exist())) {
             host.userAccounts().get().create(List.of(Permissions.OWN_ACCOUNT), Call.within(LOOKUP));
         }
         if (directories == Directories.CREATED) {
             created = host.createShareDirectories(after, served);
-        }
-        if (directories != Directories.IGNORED) {
             host.prepareShares(after, served, true);
         }
         Set<List<Object>> settled = new Permissions(before)

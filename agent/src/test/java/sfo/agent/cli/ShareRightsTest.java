@@ -18,7 +18,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 
 /** Types share commands, and looks at what the servers would be given. */
-class ShareAccessTest {
+class ShareRightsTest {
     private final FakeOperations agent = new FakeOperations();
     private FakeConsole console = FakeConsole.script();
     private GroupDefinition group = FakeOperations.G1;
@@ -190,6 +190,16 @@ class ShareAccessTest {
 
         assertThat(OpenAccess.of(group)).isEmpty();
         assertThat(ExposureRules.of(group)).isEmpty();
+    }
+
+    @Test
+    void onlyOtherWritersMakeAReadOnlyShareWritable() {
+        assertThat(share("create s --smb --write ann; set s --read-only; set s --write ann"))
+                .isZero();
+        assertThat(served(0).allowsChanges()).isFalse();
+
+        assertThat(share("set s --write bob")).isZero();
+        assertThat(served(0).options()).containsEntry("write list", "bob");
     }
 
     @Test
