@@ -162,7 +162,7 @@ function stage(open) {
     const [tone, text] = { RUNNING: ['busy', 'Running. You can close this; the action continues.'], DONE: ['ok', 'Done'] }[entry.state] ?? ['critical', 'Failed'];
     return { back: tone === 'critical' && fields.length > 0, content: [h('p.notice.result', { class: tone, role: 'status' }, text), entry.text && h('pre', { tabindex: 0 }, entry.text)] };
   }
-  if (!hasToken(open.request) || fields.some(field => !plan || field.name === plan.field)) return formStage(open);
+  if (!hasToken(open.request) || applicable(fields, open.values).some(field => !plan || field.name === plan.field)) return formStage(open);
   if (plan) return planStage(open, plan);
   return open.busy ? { content: note('Preparing the plan…') } : { content: null, label: 'Try again', submit: () => void send(open, 'plan') };
 }

@@ -15,6 +15,7 @@ import { h, redraw } from './dom.js';
  * @property {boolean} [ifChanged] whether the initial value is left out of the request
  * @property {string} [repeats] the field whose value must be typed again here
  * @property {(values: Values) => boolean} [when] whether the field applies
+ * @property {(value: string, values: Values) => Values} [sends] what the request carries in place of the value
  * @property {object} [attributes]
  */
 
@@ -35,7 +36,7 @@ export const applicable = (fields, values) => fields.filter(field => field.when?
 export function submitted(fields, values) {
   return Object.fromEntries(applicable(fields, values)
     .filter(({ name, repeats, ifChanged, initial }) => !repeats && !(ifChanged && values[name] === initial))
-    .map(({ name }) => [name, name === 'password' ? values[name] : values[name].trim()]));
+    .flatMap(({ name, sends }) => Object.entries(sends?.(values[name], values) ?? { [name]: name === 'password' ? values[name] : values[name].trim() })));
 }
 
 /**

@@ -5,6 +5,7 @@ import { ago, size, utc, words } from './format.js';
 import { pagedList, table } from './list.js';
 import { mountLines } from './mounts.js';
 import { ageNotices, jobsOf } from './reports.js';
+import { namesIn, reachView } from './rights.js';
 import { actionsColumn, creationBar, jobButtons, shareButtons, targetButtons } from './storage.js';
 import { badge, empty, muted, note } from './widgets.js';
 
@@ -16,6 +17,7 @@ const SERVICE_STATES = {
   RESUMING: { tone: 'busy', label: 'Resuming' },
   ELSEWHERE: { tone: 'neutral', label: 'Runs on the active appliance' },
 };
+const AUDIENCES = { local: 'Local networks', everyone: 'Every host' };
 const RUN_TONES = { RUNNING: 'busy', DONE: 'ok', FAILED: 'critical', INTERRUPTED: 'warning' };
 
 const rowsOf = (groups, field) => groups.flatMap(group => group[field].map(row => ({ ...row, group: group.name })))
@@ -32,7 +34,7 @@ function outages(groups) {
 
 export function sharesPage(cluster) {
   const { groups } = cluster;
-  const options = share => Object.entries(share.options).filter(([key]) => key !== 'comment').map(([key, value]) => `${key} = ${value}`);
+  const options = share => Object.entries(share.options).filter(([key]) => !['comment', 'write', 'read', 'audience'].includes(key)).map(([key, value]) => `${key} = ${value}`);
   return [creationBar('share-create', cluster), h('section.card', {}, outages(groups), pagedList({
     noun: 'shares',
     rows: rowsOf(groups, 'shares'),
@@ -43,9 +45,10 @@ export function sharesPage(cluster) {
       Protocol: share => h('span.tag', {}, share.protocol),
       Group: share => share.group,
       Directory: share => h('code', {}, `${share.volume}:/${share.path || 'data'}`),
-      Access: share => `${share.readOnly ? 'Read-only' : 'Read-write'}${share.guest ? ', guests' : ''}`,
+      Access: share => [`${share.readOnly ? 'Read-only' : 'Read-write'}${share.guest ? ', guests' : ''}`,
+        !share.guest && ['write', 'read'].map(key => share.options[key] && note(`${words(key)}: ${namesIn(share.options[key])}`)), reachView(share, groups)],
       // Options such as "hosts deny" and "valid users" change who may connect, so all of them are shown.
-      Clients: share => [share.clients.join(', ') || muted('No address list'), options(share).map(note)],
+      Clients: share => [share.clients.join(', ') || AUDIENCES[share.options.audience] || muted('No address list'), options(share).map(note)],
       ...actionsColumn(shareButtons, cluster),
     }, keyOf),
   }))];

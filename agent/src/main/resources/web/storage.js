@@ -5,11 +5,13 @@ import { resource } from './api.js';
 import { ask } from './confirm.js';
 import { h } from './dom.js';
 import { size } from './format.js';
+import { rightsFields, TARGET_AUDIENCE } from './rights.js';
 import { muted } from './widgets.js';
 
 /** @typedef {import('./fields.js').Field} Field */
 /** @typedef {import('./reports.js').Cluster} Cluster */
 /** @typedef {import('./reports.js').Group} Group */
+/** @typedef {import('./reports.js').User} User */
 /** @typedef {{ group: string, name: string }} Item */
 /** @typedef {Item & { protocol: string, readOnly: boolean, guest: boolean, clients: string[], options: Record<string, string> }} Share */
 /** @typedef {Item & { volume: string }} Snapshot */
@@ -18,9 +20,7 @@ export const storageEnabled = () => Boolean(resource('actions', 10000).data?.sto
 
 const NAME = { name: 'name', label: 'Name', required: true };
 const PLAIN_NAME = { ...NAME, hint: 'Lower-case letters, digits, "-" and "_"' };
-const ACCESS = { name: 'access', label: 'Access', choices: { 'read-write': 'Read and write', 'read-only': 'Read only' } };
-const GUEST = { name: 'guest', label: 'Login', choices: { 'no-guest': 'Users with a password', guest: 'Anyone, without a password' } };
-const CLIENTS = { name: 'clients', label: 'Allowed clients', hint: 'Addresses or networks, such as 10.0.0.5, 10.1.0.0/24. If empty, all are allowed.' };
+const GROUPS = { name: 'groups', label: 'Unix groups', hint: 'Such as sales, staff. A new group is created. A share names a group as @sales.' };
 const SECRET = { required: true, attributes: { type: 'password', autocomplete: 'new-password' } };
 const PASSWORDS = [{ ...SECRET, name: 'password', label: 'Password' }, { ...SECRET, name: 'repeated', label: 'Repeat the password', repeats: 'password' }];
 
@@ -30,17 +30,15 @@ const CREATIONS = {
     NAME,
     { name: 'protocol', label: 'Protocol', choices: { smb: 'SMB', nfs: 'NFS' } },
     volume,
-    { name: 'path', label: 'Directory', required: true, hint: 'A directory of the volume, such as projects. It is created if it is missing.' },
-    ACCESS,
-    { ...GUEST, when: values => values.protocol === 'smb' },
-    CLIENTS,
+    { name: 'path', label: 'Directory (optional)', hint: 'If empty, the share gets a new directory with its own name.' },
+    ...rightsFields(),
   ]],
-  'user-add': ['Add a user', () => [NAME, ...PASSWORDS]],
+  'user-add': ['Add a user', () => [NAME, ...PASSWORDS, { ...GROUPS, label: 'Unix groups (optional)' }]],
   'target-create': ['Create a target', volume => [
     PLAIN_NAME,
     volume,
     { name: 'size', label: 'Size of the LUN', required: true, hint: 'Such as 100G. The space is reserved at once.' },
-    { name: 'initiators', label: 'Allowed initiators', hint: 'Their IQNs. If empty, all are allowed.' },
+    ...TARGET_AUDIENCE,
   ]],
   'snapshot-create': ['Take a snapshot', volume => [PLAIN_NAME, volume]],
   'auto-create': ['Schedule snapshots', volume => [
@@ -101,17 +99,27 @@ export const actionsColumn = (content, cluster) => (storageEnabled() ? { Actions
 
 /** @type {(share: Share, cluster: Cluster) => unknown} */
 export const shareButtons = (share, cluster) => buttons(cluster, share, `${share.protocol} share ${share.name}`, { protocol: share.protocol.toLowerCase() }, [
-  ['Change', 'share-set', [
-    { ...ACCESS, initial: share.readOnly ? 'read-only' : 'read-write' },
-    { ...GUEST, initial: share.guest ? 'guest' : 'no-guest', when: () => share.protocol === 'SMB' },
-    // Showing only the hosts of an export's rules would drop their options unnoticed.
-    { ...CLIENTS, initial: share.options.Client_Rules ?? share.clients.join(', '), ifChanged: true },
-  ]],
+  ['Change', 'share-set', rightsFields(share)],
   ['Remove', 'share-destroy'],
 ]);
 
-/** @type {(user: Item, cluster: Cluster) => unknown} */
-export const userButtons = (user, cluster) => buttons(cluster, user, `user ${user.name}`, {}, [['Set password', 'user-passwd', PASSWORDS], ['Remove', 'user-remove']]);
+/**
+ * Sends the difference to the user's groups, which leaves another administrator's change alone.
+ * @param {User} user
+ * @returns {Field}
+ */
+function groupsField({ groups, primaryGroup }) {
+  const before = Object.keys(groups).filter(name => name !== primaryGroup).sort();
+  const sends = (/** @type {string} */ text) => {
+    const after = text.split(/[\s,]+/);
+    return { groups: after.filter(name => !before.includes(name)).join(), 'remove-groups': before.filter(name => !after.includes(name)).join() };
+  };
+  return { ...GROUPS, initial: before.join(', '), sends };
+}
+
+/** @type {(user: Item & User, cluster: Cluster) => unknown} */
+export const userButtons = (user, cluster) => buttons(cluster, user, `user ${user.name}`, {},
+  [['Change groups', 'user-set', [groupsField(user)]], ['Set password', 'user-passwd', PASSWORDS], ['Remove', 'user-remove']]);
 
 /** @type {(target: Item & { luns: { number: number, bytes: number }[] }, cluster: Cluster) => unknown} */
 export const targetButtons = (target, cluster) => buttons(cluster, target, `target ${target.name}`, {}, [['Grow a LUN', 'target-grow', [

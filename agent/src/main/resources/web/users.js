@@ -16,13 +16,13 @@ export function usersPage(cluster) {
     User: user => h('strong', {}, user.name),
     Group: user => user.group,
     ID: user => user.uid,
-    'Unix groups': user => Object.keys(user.groups).join(', '),
+    'Unix groups': user => Object.keys(user.groups).sort().join(', '),
     ...actionsColumn(userButtons, cluster),
   };
   return [creationBar('user-add', cluster), h('section.card', {}, pagedList({
     noun: 'users',
     rows: cluster.groups.flatMap(({ name, definition }) => (definition.users ?? []).map(user => ({ ...user, group: name }))),
-    text: identify,
+    text: (/** @type {Row} */ user) => `${identify(user)} ${Object.keys(user.groups).join(' ')}`,
     none: empty('No users have been added. The users of a domain are not listed here.'),
     render: table(columns, identify),
   }))];

@@ -58,7 +58,7 @@ record Action(
                 .map(form -> values().getOrDefault(Field.PASSWORD.key(), ""));
     }
 
-    private Map<String, String> values() {
+    Map<String, String> values() {
         Map<String, String> given = new HashMap<>(Objects.requireNonNullElse(fields, Map.of()));
         given.values().removeIf(Objects::isNull);
         return given;

@@ -164,7 +164,7 @@ public final class Actions {
 
     private static Optional<String> blamed(Action action, String error) {
         return action.storage()
-                .flatMap(form -> Field.blamed(form.fields(), error))
+                .flatMap(form -> Field.blamed(form.fields(), action.values(), error))
                 .map(Field::key);
     }
 

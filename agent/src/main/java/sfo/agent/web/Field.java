@@ -3,10 +3,13 @@ package sfo.agent.web;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Rights;
 
 /** A field of a {@link StorageAction}. The command validates its value; this only keeps it from meaning more than it should. */
 enum Field {
@@ -18,7 +21,12 @@ enum Field {
     START("start"),
     ACCESS("access"),
     GUEST("guest"),
-    CLIENTS("client|address"),
+    READ("rights|user or group|read"),
+    WRITE("rights|user or group|write"),
+    GROUPS("Unix group"),
+    REMOVE_GROUPS("remove-group"),
+    AUDIENCE("audience"),
+    CLIENTS("clients?|address"),
     INITIATORS("initiator"),
     SIZE("size"),
     LUN("(?<=--)lun"),
@@ -34,7 +42,7 @@ enum Field {
     }
 
     String key() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** The options for a value that is not empty. */
@@ -44,6 +52,10 @@ enum Field {
             case PROTOCOL -> flag(value, "smb", "nfs");
             case ACCESS -> flag(value, "read-only", "read-write");
             case GUEST -> flag(value, "guest", "no-guest");
+            case READ, WRITE -> List.of("--" + key() + "=" + Rights.value(List.of(value)));
+            case GROUPS -> repeated("group", value);
+            case REMOVE_GROUPS -> repeated("remove-group", value);
+            case AUDIENCE -> flag(value, "everyone");
             case CLIENTS -> repeated("client", value);
             case INITIATORS -> repeated("initiator", value);
             case PATH, TO -> List.of("--" + key() + "=" + belowTheRoot(value));
@@ -82,15 +94,20 @@ enum Field {
 
     /**
      * The field that a usage error is about. A forwarded command returns only text, in which {@link Invalid} puts the
-     * subject before the quoted value.
+     * subject before the quoted value. Of the fields that match the subject, one that contains the value comes first.
      */
-    static Optional<Field> blamed(List<Field> fields, String error) {
-        String subject = error.replaceFirst("^(sfo [a-z ]+|error): ", "").split("\"|\nSee: ", 2)[0];
+    static Optional<Field> blamed(List<Field> fields, Map<String, String> values, String error) {
+        String[] parts = error.replaceFirst("^(sfo [a-z ]+|error): ", "").split("\"|\nSee: ", 3);
+        // A missing audience is reported as a fault of the share or the target.
+        String subject = error.contains(": expected the clients") ? "clients" : parts[0];
+        Predicate<Field> hasValue = field -> parts.length > 1
+                && field != NAME
+                && values.getOrDefault(field.key(), "").contains(parts[1]);
         // An error about another field may also name the share or the target.
         return fields.stream()
                 .filter(field -> Pattern.compile("\\b(" + field.subjects + ")\\b")
                         .matcher(subject)
                         .find())
-                .max(Comparator.naturalOrder());
+                .max(Comparator.comparing(hasValue::test).thenComparing(Comparator.naturalOrder()));
     }
 }

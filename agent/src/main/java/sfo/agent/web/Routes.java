@@ -3,6 +3,7 @@ package sfo.agent.web;
 import com.fasterxml.jackson.annotation.JsonRawValue;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,9 +17,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.agent.monitor.ClusterView;
 import sfo.agent.operations.Operations;
+import sfo.agent.rules.access.Reach;
 import sfo.agent.rules.alert.ActiveAlert;
 import sfo.agent.rules.alert.Observation;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Views;
 import sfo.protocol.peer.RemoteCommand;
 
 /**
@@ -112,6 +115,9 @@ public record Routes(
         if (route.equals("actions 1")) {
             return actions.find(segments.get(1)).map(Response::json).orElseGet(Routes::notFound);
         }
+        if (route.equals("access 3")) {
+            return access(segments.get(1), segments.get(2), segments.get(3));
+        }
         String command = COMMANDS.get(route);
         if (command == null
                 || !segments.stream().allMatch(segment -> NAME.matcher(segment).matches())) {
@@ -137,6 +143,23 @@ public record Routes(
         boolean answered = output.exit() == ExitCode.DONE.code() || output.exit() == ExitCode.REFUSED.code();
         int status = answered ? 200 : output.exit() == ExitCode.USAGE.code() ? 404 : 503;
         return new Response(status, Response.JSON, output.out().getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Who can reach a share's files. The read token suffices, because the answer follows from the lists of shares and
+     * users, which that token shows.
+     */
+    private Response access(String group, String protocol, String encodedName) {
+        String name = URI.create("/" + encodedName).getPath().substring(1);
+        return operations.get().appliance().status().toCompletableFuture().join().groups().stream()
+                .map(Views.GroupView::definition)
+                .filter(definition -> definition.name().equals(group))
+                .flatMap(definition -> definition.shares().stream()
+                        .filter(share -> share.name().equals(name)
+                                && share.protocol().name().equalsIgnoreCase(protocol))
+                        .map(share -> Response.json(Reach.of(definition, share))))
+                .findFirst()
+                .orElseGet(() -> Response.text(404, "This appliance knows no such share."));
     }
 
     private RemoteCommand.Output onActive(String group, List<String> arguments) {

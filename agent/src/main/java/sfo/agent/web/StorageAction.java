@@ -7,6 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.Rights;
 
 /**
  * An action that needs the storage token, and the command that its fields become.
@@ -24,13 +25,25 @@ record StorageAction(String command, List<Field> fields) {
                             Field.PATH,
                             Field.ACCESS,
                             Field.GUEST,
+                            Field.WRITE,
+                            Field.READ,
+                            Field.AUDIENCE,
                             Field.CLIENTS),
-                    of("share set", Field.PROTOCOL, Field.ACCESS, Field.GUEST, Field.CLIENTS),
+                    of(
+                            "share set",
+                            Field.PROTOCOL,
+                            Field.ACCESS,
+                            Field.GUEST,
+                            Field.WRITE,
+                            Field.READ,
+                            Field.AUDIENCE,
+                            Field.CLIENTS),
                     of("share destroy", Field.PROTOCOL),
-                    of("user add", Field.PASSWORD),
+                    of("user add", Field.PASSWORD, Field.GROUPS),
+                    of("user set", Field.GROUPS, Field.REMOVE_GROUPS),
                     of("user passwd", Field.PASSWORD),
                     of("user remove"),
-                    of("target create", Field.VOLUME, Field.SIZE, Field.INITIATORS),
+                    of("target create", Field.VOLUME, Field.SIZE, Field.INITIATORS, Field.AUDIENCE, Field.CLIENTS),
                     of("target grow", Field.LUN, Field.SIZE),
                     of("snapshot create", Field.VOLUME),
                     of("snapshot browse", Field.VOLUME, Field.PATH, Field.START),
@@ -63,6 +76,7 @@ record StorageAction(String command, List<Field> fields) {
                 throw new Invalid("field", key, "one of " + String.join(", ", keys));
             }
         }
+        needSomebody(values);
         List<String> words = List.of(command.split(" "));
         boolean onVolume = words.get(0).equals("snapshot");
         String owner = onVolume ? group + "/" + Names.name("volume", values.getOrDefault("volume", "")) : group;
@@ -83,19 +97,35 @@ record StorageAction(String command, List<Field> fields) {
                 .toList();
     }
 
+    /** Without any name, the command would admit all users. */
+    private void needSomebody(Map<String, String> values) {
+        List<String> rights = Stream.of(Field.WRITE, Field.READ)
+                .flatMap(field -> Stream.ofNullable(values.get(field.key())))
+                .toList();
+        // A change that gives only one list keeps the other.
+        if (rights.size() > (name().equals("share-set") ? 1 : 0)
+                && Rights.value(rights).isEmpty()) {
+            throw new Invalid("rights", "", "at least one user or group that can write or read");
+        }
+    }
+
     private List<String> options(Field field, Map<String, String> values) {
         String value = values.getOrDefault(field.key(), "");
-        // Without a path, a restore would replace the whole volume.
-        boolean required = field == Field.PATH && name().equals("snapshot-restore");
+        boolean changed = name().equals("share-set") && values.containsKey(field.key());
+        // Without a path, a restore would replace the whole volume. An empty list of rights replaces the current one.
+        boolean required = (field == Field.PATH && name().equals("snapshot-restore"))
+                || (changed && (field == Field.WRITE || field == Field.READ));
         List<String> options = value.isEmpty() && !required ? List.of() : field.options(value);
-        if (name().equals("share-set")) {
-            return field == Field.CLIENTS && values.containsKey(field.key()) && options.isEmpty()
-                    ? List.of("--everyone")
-                    : options;
+        if (changed && field == Field.CLIENTS && options.isEmpty()) {
+            throw new Invalid(
+                    "clients",
+                    value,
+                    "at least one address or network; to admit every host, choose that as the audience");
         }
         // These are the defaults of a new share.
         return options.stream()
-                .filter(option -> !List.of("--read-write", "--no-guest").contains(option))
+                .filter(option ->
+                        changed || !List.of("--read-write", "--no-guest").contains(option))
                 .toList();
     }
 }

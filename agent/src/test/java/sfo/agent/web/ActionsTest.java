@@ -271,11 +271,19 @@ class ActionsTest {
             clients    | share-create     | name=x;protocol=smb;clients=10.0.0.0/33
             clients    | share-create     | name=x;protocol=nfs;clients=*(no_root_squash)
             ''         | share-create     | name=x;protocol=smb;option=force user=root
+            write      | share-create     | name=x;protocol=smb;write= , ;read=
+            write      | share-create     | name=x;protocol=smb;write=a=b;read=alice
+            read       | share-create     | name=x;protocol=smb;write=alice;read=a=b
+            clients    | share-create     | name=x;protocol=nfs;clients=
+            clients    | share-set        | name=docs;protocol=smb;clients=
+            clients    | target-create    | name=x;size=1G;clients=;initiators=
+            audience   | share-create     | name=x;protocol=nfs;audience=accept-exposure
+            groups     | user-add         | name=carol;password=x;groups=a/b
             name       | user-add         | name=--passdb=/x;password=x
             password   | user-add         | name=carol;password=
-            name       | target-create    | name=Size;size=1G
-            size       | target-create    | name=x;size=big
-            size       | target-create    | name=x;size=1M
+            name       | target-create    | name=Size;size=1G;audience=everyone
+            size       | target-create    | name=x;size=big;audience=everyone
+            size       | target-create    | name=x;size=1M;audience=everyone
             initiators | target-create    | name=x;size=1G;initiators=me
             name       | snapshot-create  | name=A B;volume=tank
             path       | snapshot-restore | name=x;volume=tank
@@ -291,6 +299,28 @@ class ActionsTest {
         assertThat(plan.path("hash").asText("missing")).as("%s", plan).isEmpty();
         assertThat(plan.path("field").asText()).as("%s", plan).isEqualTo(field);
         assertThat(agent.asked).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            share-set | name=docs;protocol=smb;write=@CORP\\domain users, ann;read= | sfo share set g1 docs --smb '--write=@CORP\\domain users,ann' --read=
+            share-set | name=docs;protocol=smb;audience=everyone                   | sfo share set g1 docs --smb --everyone
+            user-set  | name=alice;groups=sales, web;remove-groups=staff           | sfo user set g1 alice --group=sales --group=web --remove-group=staff
+            """)
+    void rightsAndGroupsBecomeOptions(String action, String fields, String command) throws Exception {
+        assertThat(storagePlan(storage(action, fields)).path("command").asText())
+                .isEqualTo(command);
+    }
+
+    @Test
+    void theReadTokenShowsWhoCanReachOneShare() throws Exception {
+        JsonNode entrances =
+                Json.MAPPER.readTree(send(request("access/g1/smb/%64ocs", READ)).body());
+
+        assertThat(entrances.at("/0/share").asText()).isEqualTo("docs");
+        assertThat(entrances.at("/0/write")).isNotEmpty();
+        assertThat(send(request("access/g1/smb/other", READ)).statusCode()).isEqualTo(404);
+        assertThat(send(request("access/g1/smb/docs", "wrong")).statusCode()).isEqualTo(401);
     }
 
     @Test

@@ -24,6 +24,9 @@ import sfo.testing.LongTest;
 @SuppressWarnings("NullAway.Init")
 class DashboardStorageIT extends Scenario {
     private static final String URL = "http://127.0.0.1:7802/#";
+    private static final String BACKSPACE = "\uE003";
+    private static final String UP = "\uE013";
+    private static final String DOWN = "\uE015";
     private static final String PASSWORD = "first 8c1f0";
     private static final String SHARE = "Anna's $team";
     private static final String MARKUP = "<img src=x onerror=alert(1)>";
@@ -91,17 +94,25 @@ class DashboardStorageIT extends Scenario {
     }
 
     private void createsAUserAndAShare() throws IOException {
-        submit("[data-action=user-add]", "anna" + TAB + PASSWORD + TAB + PASSWORD + TAB + token);
-        confirm("sfo user add demo anna", "");
-        visit("users", "anna");
+        submit("[data-action=user-add]", "anna" + TAB + PASSWORD + TAB + PASSWORD + TAB + "sales" + TAB + token);
+        confirm("sfo user add demo anna --group=sales", "");
+        visit("users", "anna", "sales");
+        submit("[data-action=user-add]", "bert" + TAB + PASSWORD + TAB + PASSWORD);
+        confirm("sfo user add demo bert", "");
 
         visit("shares", "SMB");
         submit("[data-action=share-create]", SHARE + TAB + TAB + TAB + ".sfo");
+        assertThat(browser.count("[name=users]:focus:invalid"))
+                .as("nobody is admitted by default")
+                .isOne();
+        browser.press(DOWN + TAB + ENTER);
+        until("names are required", () -> browser.count("[name=write]:focus + .error") == 1);
+        browser.press("@sales" + ENTER);
         until("the error is beside its field", () -> browser.count("[name=path]:focus + .error") == 1);
-        browser.screenshot("form-error");
+        photograph("form-error");
         browser.press(Browser.CONTROL + "a");
         browser.press("team" + ENTER);
-        confirm("--smb --volume=tank --path=team", "");
+        confirm("--smb --volume=tank --path=team --write=@sales", "");
         visit("shares", SHARE);
         browser.click(".mounts summary");
         browser.awaitText(
@@ -114,6 +125,8 @@ class DashboardStorageIT extends Scenario {
         Path letter = Files.writeString(cluster.folder().resolve("letter"), HostFiles.LETTER);
         assertThat(smb(PASSWORD, "put " + letter + " letter").ok()).isTrue();
         mountsEveryShareWithItsLine();
+        changesWhoCanUseTheShare();
+        refusesAnExportWithoutClientsOrOfPrivateFiles();
 
         b.sfo.must("share create demo later --smb --guest --read-only --create-directories --path later");
         b.sfo.must("share set demo later --smb --read-write");
@@ -123,6 +136,48 @@ class DashboardStorageIT extends Scenario {
                 .isTrue();
         b.sfo.must("share destroy demo later --smb -y");
         until("the share has left the page", () -> browser.count(".mounts") == 3);
+    }
+
+    private void changesWhoCanUseTheShare() throws IOException {
+        assertThat(asBert("ls")).contains("ACCESS_DENIED");
+        submit("[data-action=share-set]", TAB + TAB + "bert");
+        confirm("--write=@sales --read=bert", "");
+        assertThat(asBert("get letter /dev/null")).isEmpty();
+        assertThat(asBert("mkdir his")).contains("ACCESS_DENIED");
+
+        visit("users", "bert");
+        submit("[aria-label='Change groups: user bert']", "sales");
+        confirm("sfo user set demo bert --group=sales", "");
+        assertThat(asBert("mkdir his; rmdir his")).isEmpty();
+
+        visit("shares", SHARE);
+        browser.click(".reach summary");
+        browser.awaitText(".reach", "Can write", "@sales (anna, bert)");
+        browser.click("tbody tr:last-child .reach summary");
+        browser.awaitText("tbody tr:last-child .reach", "Also through");
+        photograph("who-can-read");
+
+        visit("users", "bert, sales");
+        press("[aria-label='Change groups: user bert']");
+        browser.press(Browser.CONTROL + "a");
+        browser.press("guests" + ENTER);
+        confirm("sfo user set demo bert --group=guests --remove-group=sales", "");
+        assertThat(asBert("mkdir his")).contains("ACCESS_DENIED");
+        visit("shares", SHARE);
+    }
+
+    private void refusesAnExportWithoutClientsOrOfPrivateFiles() throws IOException {
+        submit("[data-action=share-create]", "leak" + TAB + DOWN + TAB + TAB + "team");
+        assertThat(browser.count("[name=clients]:focus:invalid")).isOne();
+        photograph("form-export");
+        browser.press("10.77.0.0/24" + ENTER);
+        browser.awaitText(".dialog", "This would be refused", "--accept-exposure");
+        photograph("exposure");
+        press(".dialog footer button");
+    }
+
+    private String asBert(String commands) {
+        return StockClients.of(cluster).smbError(SHARE, commands, "-U", "bert%" + PASSWORD);
     }
 
     private void mountsEveryShareWithItsLine() throws IOException {
@@ -146,7 +201,7 @@ class DashboardStorageIT extends Scenario {
         a.sh("cd " + TANK + "/team; touch '" + MARKUP + "'; seq 150 | xargs touch; ln -s /etc out");
         a.sh("cd " + TANK + "/data; ln -s ../.sfo records; ln -s .. root");
         for (String link : List.of("team/out", "data/records", "data/root")) {
-            b.sfo.expect(4, "share create demo linked --smb --create-directories --path " + link);
+            b.sfo.expect(4, "share create demo linked --smb --accept-exposure --create-directories --path " + link);
         }
         visit("snapshots", "Take a snapshot");
         submit("[data-action=snapshot-create]", "monday");
@@ -171,8 +226,8 @@ class DashboardStorageIT extends Scenario {
     private void managesTargetsAndJobsOnAPhone() throws IOException {
         browser.emulate(360, 740, "light");
         visit("targets", "Create a target");
-        submit("[data-action=target-create]", "vm" + TAB + TAB + "16M");
-        confirm("sfo target create demo vm", "");
+        submit("[data-action=target-create]", "vm" + TAB + TAB + "16M" + TAB + TAB + "10.77.0.0/24");
+        confirm("sfo target create demo vm --volume=tank --size=16M --client=10.77.0.0/24", "");
         submit("[data-action=target-grow]", TAB + "32M");
         confirm("sfo target grow demo vm --lun=1 --size=32M", "");
 
@@ -231,8 +286,8 @@ class DashboardStorageIT extends Scenario {
         assertThat(smb(PASSWORD, "ls").ok()).isFalse();
 
         visit("shares", SHARE);
-        submit("[data-action=share-set]", "\uE015" + TAB + TAB + "10.77.0.0/24");
-        confirm("--read-only --no-guest --client=10.77.0.0/24", "");
+        submit("[data-action=share-set]", TAB + BACKSPACE + TAB + "anna" + TAB + UP + TAB + "10.77.0.0/24");
+        confirm("--write= --read=anna --client=10.77.0.0/24", "");
         assertThat(smb("new 8c1f0", "del letter; get letter -").out()).isEqualTo(HostFiles.LETTER);
         press("[data-action=share-destroy]");
         confirm("sfo share destroy demo", "");
@@ -244,8 +299,10 @@ class DashboardStorageIT extends Scenario {
         press("[aria-label='Destroy: snapshot monday']");
         confirm("sfo snapshot destroy demo/tank monday", "");
         until("the snapshot has left the page", () -> !browser.text(".page").contains("monday"));
-        assertThat(b.sfo.status().group().path("definition").findValuesAsText("name"))
-                .doesNotContain("anna", SHARE);
+        assertThat(b.sfo.status().group().at("/definition/users").findValuesAsText("name"))
+                .containsExactly("bert");
+        assertThat(b.sfo.status().group().at("/definition/shares").findValuesAsText("name"))
+                .doesNotContain(SHARE);
     }
 
     private void chartsAResync() throws IOException {

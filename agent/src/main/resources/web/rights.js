@@ -1,0 +1,124 @@
+// @ts-check
+// Who can use a share or a target: the fields that set it, and the agent's answer for one share.
+
+import { resource } from './api.js';
+import { h, redraw } from './dom.js';
+import { loaded } from './widgets.js';
+
+/** @typedef {import('./fields.js').Field} Field */
+/** @typedef {import('./fields.js').Values} Values */
+/** @typedef {import('./storage.js').Share} Share */
+/** @typedef {{ share: string, protocol: string, directory: string, write: string[], read: string[], from: string[] }} Entrance */
+
+const NAMES = 'Users and @groups, separated by commas';
+const ADDRESSES = 'Addresses or networks, such as 10.0.0.5, 10.1.0.0/24';
+/** @type {Set<string>} */
+const opened = new Set();
+
+/** @param {string} [option] */
+export const namesIn = option => option?.replaceAll(',', ', ') ?? '';
+
+/**
+ * The choice of addresses. Its initial value is what the command does without an option, and so is not sent.
+ * @param {string} name
+ * @param {string} initial
+ * @param {(values: Values) => boolean} when
+ * @returns {Field}
+ */
+const audience = (name, initial, when) => ({
+  name, label: 'Allowed clients', initial, when, ifChanged: true,
+  choices: { ...(initial === 'local' && { local: 'The networks of the failover interface' }), listed: 'Only those that I name', everyone: 'Every host that can reach the address' },
+  sends: value => Object.fromEntries(value === 'everyone' ? [['audience', value]] : []),
+});
+
+/**
+ * @param {Share} [share] absent for a new share
+ * @returns {Field[]}
+ */
+function userFields(share) {
+  const { write, read, 'valid users': validUsers } = share?.options ?? {};
+  const named = Boolean(write ?? read) && !write?.split(',').includes('*');
+  const smb = (/** @type {Values} */ values) => (share?.protocol.toLowerCase() ?? values.protocol) === 'smb';
+  const naming = (/** @type {Values} */ values) => smb(values) && values.users === 'named';
+  return [
+    {
+      name: 'users', label: 'Who can use it', required: true, when: smb, ifChanged: true,
+      initial: !share ? '' : share.guest ? 'guest' : named ? 'named' : 'all',
+      choices: {
+        ...(!share && { '': 'Choose…' }),
+        named: 'Only the users and groups that I name',
+        all: validUsers ? `Its "valid users": ${validUsers}` : 'Every user with a password',
+        guest: 'Anyone, without a password',
+      },
+      sends: (value, { access }) => ({
+        guest: value === 'guest' ? 'guest' : 'no-guest',
+        ...(value !== 'named' && (share ? named : value === 'all') && (value === 'all' && access === 'read-only' ? { write: '', read: '*' } : { write: '*', read: '' })),
+      }),
+    },
+    { name: 'write', label: 'Can write', initial: named && !share?.readOnly ? namesIn(write) : '', hint: `${NAMES}, such as @sales, ann`, when: naming },
+    { name: 'read', label: 'Can only read', initial: named && share?.readOnly ? namesIn([write, read].filter(Boolean).join()) : namesIn(read), hint: `${NAMES}, or * for every user`, when: naming },
+    {
+      name: 'access', label: 'Access', choices: { 'read-write': 'Read and write', 'read-only': 'Read only' },
+      initial: share?.readOnly ? 'read-only' : 'read-write', when: values => !naming(values),
+    },
+  ];
+}
+
+/**
+ * @param {Share} [share] absent for a new share
+ * @returns {Field[]}
+ */
+export function rightsFields(share) {
+  // Showing only the hosts of an export's rules would drop their options unnoticed.
+  const clients = share?.options.Client_Rules ?? share?.clients.join(', ') ?? '';
+  const current = clients ? 'listed' : share?.options.audience ?? 'everyone';
+  const kindOf = (/** @type {Values} */ values) => {
+    if ((share?.protocol.toLowerCase() ?? values.protocol) === 'nfs') return 'nfsAudience';
+    return values.users === 'guest' ? 'guestAudience' : 'userAudience';
+  };
+  const initials = {
+    nfsAudience: share ? current : 'listed',
+    guestAudience: share?.guest || clients ? current : 'local',
+    userAudience: share?.guest && !clients ? 'everyone' : current,
+  };
+  return [
+    ...userFields(share),
+    ...Object.entries(initials).map(([name, initial]) => audience(name, initial, values => kindOf(values) === name)),
+    { name: 'clients', label: 'Clients', hint: ADDRESSES, initial: clients, required: true, ifChanged: true, when: values => values[kindOf(values)] === 'listed' },
+  ];
+}
+
+/** @type {Field[]} */
+export const TARGET_AUDIENCE = [
+  audience('audience', 'listed', () => true),
+  { name: 'clients', label: 'Clients', hint: ADDRESSES, when: values => values.audience === 'listed' },
+  { name: 'initiators', label: 'Initiators', hint: 'Their IQNs. Name clients, initiators or both.', when: values => values.audience === 'listed' },
+];
+
+/**
+ * @param {Entrance} entrance
+ * @param {number} index
+ */
+function entranceView({ share, protocol, directory, write, read, from }, index) {
+  return [
+    index > 0 && h('strong', {}, `Also through ${protocol} share ${share} (${directory})`),
+    h('dl', {}, Object.entries({ 'Can write': write, 'Can only read': read, From: from })
+      .map(([label, items]) => [h('dt', {}, label), h('dd', {}, items.join(', ') || 'nobody')])),
+  ];
+}
+
+/**
+ * Asks the agent only while it is open, because a group can have thousands of shares.
+ * @param {Share} share
+ * @param {import('./reports.js').Group[]} groups
+ */
+export function reachView({ group, protocol, name }, groups) {
+  const path = `access/${group}/${protocol.toLowerCase()}/${encodeURIComponent(name)}`;
+  const version = String(groups.find(each => each.name === group)?.definition.version);
+  const ontoggle = (/** @type {{ target: HTMLDetailsElement }} */ event) => {
+    opened[event.target.open ? 'add' : 'delete'](path);
+    redraw();
+  };
+  return h('details.reach', { open: opened.has(path), ontoggle }, h('summary', {}, 'Who can read and write?'),
+    opened.has(path) && h('div', {}, loaded(resource(path, 10000, version), (/** @type {Entrance[]} */ rows) => rows.map(entranceView))));
+}
