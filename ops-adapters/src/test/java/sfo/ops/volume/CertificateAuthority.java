@@ -24,23 +24,28 @@ public final class CertificateAuthority {
     public CertificateAuthority(Path folder) {
         this.folder = folder;
         run("mkdir", "-p", folder);
-        generate("ca", "-addext keyUsage=critical,keyCertSign");
+        generate("ca", "/CN=ca", "-addext keyUsage=critical,keyCertSign");
     }
 
     public Settings.Tls keys(String appliance) {
+        return keys(appliance, "/CN=" + appliance);
+    }
+
+    public Settings.Tls keys(String appliance, String subject) {
         generate(
                 appliance,
+                subject,
                 "-CA ca.crt -CAkey ca.key -addext basicConstraints=critical,CA:FALSE -addext subjectAltName=DNS:"
                         + Settings.Tls.MEMBER);
         return new Settings.Tls(
                 folder.resolve(appliance + ".key"), folder.resolve(appliance + ".crt"), folder.resolve("ca.crt"));
     }
 
-    private void generate(String name, String options) {
+    private void generate(String name, String subject, String options) {
         openssl(
                 name,
-                "req -x509 -nodes -days 2 -subj /CN=$0 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -keyout $0.key -out $0.crt "
-                        + options);
+                "req -x509 -nodes -days 2 -subj " + subject
+                        + " -newkey ec -pkeyopt ec_paramgen_curve:P-256 -keyout $0.key -out $0.crt " + options);
     }
 
     /** A TLS context like an agent's, which trusts the certificates of this authority. */

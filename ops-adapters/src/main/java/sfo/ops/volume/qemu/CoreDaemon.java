@@ -52,10 +52,13 @@ final class CoreDaemon {
     private static final String IMAGE = "image";
     private static final String FILTER = "copy-before-write";
     /**
-     * The ID of the replica's export. Older agents exported without TLS under a different ID, so their exports do not
-     * match and are reopened.
+     * The ID of the replica's export. Older agents exported under different IDs, so their exports do not match and are
+     * reopened.
      */
-    private static final String TO_PRIMARY = "tls-to-primary";
+    private static final String TO_PRIMARY = "to-named-primary";
+
+    /** The ID of a replica's export up to 0.4.0, which admits every certificate of the CA. */
+    private static final String TO_ANY_CERTIFICATE = "tls-to-primary";
 
     private static final String TO_FRONT = "to-front";
     private static final int FINEST_GRANULARITY = 65536;
@@ -146,15 +149,31 @@ final class CoreDaemon {
     }
 
     /**
-     * Exports the replica to a primary over TLS. If {@code durable}, each write is on disk before it is acknowledged.
+     * Exports the replica over TLS, to the appliance {@code primary} only. If {@code durable}, each
+     * write is on disk before it is acknowledged.
      */
-    void exportTcp(String address, int port, String name, boolean durable, Call call) throws HostException {
+    void exportTcp(String address, int port, String name, String primary, boolean durable, Call call)
+            throws HostException {
         Map<String, Object> at = Map.of("type", "inet", "data", Map.of("host", address, "port", String.valueOf(port)));
+        String admitted = DaemonKeys.admitOnly(daemon, primary, call);
         keys.use(
                 daemon,
                 DaemonKeys.SERVER,
                 call,
-                tls -> serve(Map.of("addr", at, "tls-creds", tls), TO_PRIMARY, NODE, name, durable, call));
+                tls -> serve(
+                        Map.of("addr", at, "tls-creds", tls, "tls-authz", admitted),
+                        TO_PRIMARY,
+                        NODE,
+                        name,
+                        durable,
+                        call));
+    }
+
+    /** Closes an export of an earlier release to new connections, because QEMU cannot restrict a running server. */
+    void sealUnrestrictedExport(Call call) throws HostException {
+        if (exported(call).equals(Optional.of(TO_ANY_CERTIFICATE))) {
+            keys.refuseNewConnections(daemon, call);
+        }
     }
 
     /** Exports the volume to the front end over a Unix socket. */

@@ -92,6 +92,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         sides.afterProbe(QemuVolume::updateErrorHold);
         sides.afterProbe(QemuHealth::endRepeatedRead);
         sides.afterProbe(this::recordErrors);
+        sides.afterProbe(QemuVolume::checkAdoptedExport);
         sides.afterProbe(renewal::apply);
         sides.afterProbe(this::watchOlderCopy);
         sides.afterProbe(this::protectBacking);

@@ -95,6 +95,7 @@ final class QemuVolume {
 
     private volatile boolean waitsForReplica;
     private volatile Optional<DiskProbe> failedDisk = Optional.empty();
+    private boolean exportChecked;
     private int looks;
     private volatile String detail = "";
     private String broke = "";
@@ -213,6 +214,14 @@ final class QemuVolume {
                                 && !now.volume().mirrorsAsynchronously())
                         .isPresent(),
                 System.nanoTime());
+    }
+
+    /** Restricts the export of a daemon that an earlier release started. */
+    void checkAdoptedExport() throws HostException {
+        if (!exportChecked && coreDaemon.running()) {
+            core.sealUnrestrictedExport(Call.within(QemuMirror.TICK));
+        }
+        exportChecked = true;
     }
 
     void forget() throws HostException {

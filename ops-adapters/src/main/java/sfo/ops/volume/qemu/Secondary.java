@@ -87,7 +87,8 @@ final class Secondary {
         side.evidence.reset();
         mirror.startCore(side, volume, call);
         boolean writeThrough = volume.mode() == Volume.Mode.SYNCHRONOUS;
-        side.core.exportTcp(mirror.address(), volume.port(), name, writeThrough, call);
+        String primary = side.needRecord().claim().appliance();
+        side.core.exportTcp(mirror.address(), volume.port(), name, primary, writeThrough, call);
         boundSilence(side);
     }
 

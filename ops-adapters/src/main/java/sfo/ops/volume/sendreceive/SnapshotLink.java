@@ -11,8 +11,11 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -48,6 +51,7 @@ final class SnapshotLink implements AutoCloseable {
     static final String TOKEN = "~";
 
     private final Socket wire;
+    private final X500Principal peer;
     private final DataInputStream in;
     private final DataOutputStream out;
     private volatile @Nullable Streaming command;
@@ -55,6 +59,7 @@ final class SnapshotLink implements AutoCloseable {
 
     private SnapshotLink(Socket wire, SSLSocket secured) throws IOException {
         this.wire = wire;
+        this.peer = (X500Principal) secured.getSession().getPeerPrincipal();
         this.in = new DataInputStream(new BufferedInputStream(secured.getInputStream(), PIECE));
         this.out = new DataOutputStream(new BufferedOutputStream(secured.getOutputStream(), PIECE));
     }
@@ -91,6 +96,18 @@ final class SnapshotLink implements AutoCloseable {
         secured.startHandshake();
         wire.setSoTimeout((int) SILENCE.toMillis());
         return new SnapshotLink(wire, secured);
+    }
+
+    /** Whether the peer has the certificate of this appliance. */
+    boolean isWith(String appliance) throws IOException {
+        try {
+            return new LdapName(peer.getName())
+                    .getRdns().stream()
+                            .anyMatch(part -> part.getType().equalsIgnoreCase("CN")
+                                    && part.getValue().equals(appliance));
+        } catch (InvalidNameException e) {
+            throw new IOException("the peer's certificate has the malformed subject " + peer, e);
+        }
     }
 
     void say(String words) throws IOException {

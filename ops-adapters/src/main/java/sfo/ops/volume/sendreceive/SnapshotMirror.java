@@ -358,7 +358,7 @@ public final class SnapshotMirror implements Mirror, CountedProgress, AutoClosea
                                     here.last(call).isPresent() ? Sync.LOST : Sync.NEW,
                                     record.sync() == Sync.REPLICATING ? side.file.lastAlive(record) : record.since(),
                                     record.boot()));
-            side.receiver = new SnapshotReceiver(target, here, keys, new Arrivals(side, here));
+            side.receiver = new SnapshotReceiver(target, claim.appliance(), here, keys, new Arrivals(side, here));
             return target;
         }
     }

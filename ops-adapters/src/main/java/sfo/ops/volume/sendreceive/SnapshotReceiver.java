@@ -18,7 +18,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.Target;
 
-/** Receives snapshots on a replica, one at a time, from the primary that knows the export's name. */
+/** Receives snapshots on a replica, one at a time, from the primary that the export was opened for. */
 final class SnapshotReceiver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
     /** The timeout of one file system command. A sync may have to write a large page cache. */
@@ -37,6 +37,7 @@ final class SnapshotReceiver implements AutoCloseable {
     }
 
     final Target target;
+    private final String primary;
     private final SnapshotStore volume;
     private final Supplier<SSLContext> keys;
     private final Arrival arrival;
@@ -47,9 +48,10 @@ final class SnapshotReceiver implements AutoCloseable {
     private volatile String trouble = "";
 
     /** @throws HostException if the receiver cannot listen on the target's address and port */
-    SnapshotReceiver(Target target, SnapshotStore volume, Supplier<SSLContext> keys, Arrival arrival)
+    SnapshotReceiver(Target target, String primary, SnapshotStore volume, Supplier<SSLContext> keys, Arrival arrival)
             throws HostException {
         this.target = target;
+        this.primary = primary;
         this.volume = volume;
         this.keys = keys;
         this.arrival = arrival;
@@ -69,6 +71,10 @@ final class SnapshotReceiver implements AutoCloseable {
     private void run() {
         while (!listening.isClosed()) {
             try (SnapshotLink from = SnapshotLink.from(listening.accept(), keys)) {
+                if (!from.isWith(primary)) {
+                    from.refuse("only " + primary + " may send snapshots of volume " + target.volume());
+                    continue;
+                }
                 link = from;
                 if (!listening.isClosed()) {
                     take(from);

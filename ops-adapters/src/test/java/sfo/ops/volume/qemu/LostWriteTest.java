@@ -75,7 +75,7 @@ class LostWriteTest extends Sandbox {
                 // hang.
                 Secondary.stopExport(side, call());
                 pair.b.mirror.startCore(side, volume, call());
-                side.core.exportTcp(made.host(), made.port(), made.export(), false, call());
+                side.core.exportTcp(made.host(), made.port(), made.export(), "a", false, call());
             });
             return made;
         });

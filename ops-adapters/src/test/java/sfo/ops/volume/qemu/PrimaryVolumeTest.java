@@ -58,7 +58,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
         QemuVolume side = pair.b.side();
         side.front.end(call());
         side.core.stopExport(call());
-        side.core.exportTcp("127.0.0.1", Samples.MIRROR_PORT, "stale", true, call());
+        side.core.exportTcp("127.0.0.1", Samples.MIRROR_PORT, "stale", "b", true, call());
     }
 
     @Override

@@ -8,6 +8,8 @@ import static sfo.ops.Samples.claim;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
@@ -17,6 +19,7 @@ import sfo.ops.Samples;
 import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.CertificateAuthority;
+import sfo.ops.volume.RecordWriter;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
@@ -51,12 +54,90 @@ class StorageNetworkTest extends Sandbox {
         assertThat(pair.mismatch()).isEqualTo(-1);
     }
 
+    @Test
+    void aReplicaAdmitsOnlyItsPrimary() throws Exception {
+        pair.serve(volume, FIRST);
+        for (String other : List.of("w", "b", "aa", "ba")) {
+            assertThat(asksForTheReplica(pair.authority.keys(other)).ok())
+                    .as(other)
+                    .isFalse();
+        }
+        assertThat(pair.b.side().coreDaemon.lastWords()).contains("authz check for CN=ba is denied");
+        assertThat(asksForTheReplica(pair.authority.keys("other", "/O=Example/CN=a/OU=Storage"))
+                        .ok())
+                .isTrue();
+
+        pair.a.unmount(volume, FIRST);
+        pair.a.disconnect(volume);
+        pair.b.await(volume, Sync.LOST);
+        Target next = pair.b.openTarget(volume, claim(2, "c"), false);
+
+        assertThat(asksFor(next, pair.authority.keys("c")).ok()).isTrue();
+        assertThat(asksFor(next, pair.a.keys).ok()).as("the former primary").isFalse();
+    }
+
+    @Test
+    void anAdoptedReplicaKeepsItsLinkAndRefusesNewConnections() throws Exception {
+        Settings.Tls witness = serveAndUpgrade(volume);
+        String link = pair.a.state(volume).link();
+
+        until("the witness is refused", () -> !asksForTheReplica(witness).ok());
+
+        writeRandom(pair.a.point().resolve("data/file"), 8);
+        assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(pair.a.state(volume).link()).isEqualTo(link);
+        pair.b.closeTarget(volume, false);
+        pair.a.await(volume, Sync.SOLO);
+        pair.mirror(pair.a, pair.b, volume, FIRST);
+        assertThat(asksForTheReplica(witness).ok()).isFalse();
+        pair.a.unmount(volume, FIRST);
+        assertThat(pair.mismatch()).isEqualTo(-1);
+    }
+
+    @Test
+    void anAdoptedReplicaThatBlocksAdmitsItsPrimaryAgainAfterALinkLoss() throws Exception {
+        Volume blocking = MirrorPair.volume(FileSystem.EXT4, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.BLOCK);
+        Settings.Tls witness = serveAndUpgrade(blocking);
+        RecordWriter client = pair.startWriter();
+        until("the witness is refused", () -> !asksForTheReplica(witness).ok());
+        client.awaitWrites();
+
+        pair.cut();
+        until("the export is reopened", () -> pair.b.side().core.servesPrimary(call()));
+        pair.heal();
+
+        pair.a.await(blocking, Sync.REPLICATING);
+        client.awaitWrites();
+        client.finish();
+        assertThat(asksForTheReplica(witness).ok()).isFalse();
+    }
+
+    /** Mirrors to an export like that of 0.4.0, restarts the replica's agent, and returns the keys of a witness. */
+    private Settings.Tls serveAndUpgrade(Volume served) throws Exception {
+        pair.b.mirror.create(GROUP, served, call());
+        pair.a.format(served, FIRST);
+        pair.a.mount(served, FIRST);
+        Target target = pair.b.openTarget(served, FIRST, false);
+        exportAsAnOlderAgentDid(target, "tls-to-primary", Map.of("tls-creds", "keys"));
+        pair.a.connect(served, FIRST, target, false, pair.b.asReplica(served, FIRST, target, () -> {}));
+        pair.a.await(served, Sync.REPLICATING);
+        pair.b.targetSynced(served, FIRST, pair.a.state(served).link());
+        Settings.Tls witness = pair.authority.keys("w");
+        assertThat(asksForTheReplica(witness).ok()).as("before the upgrade").isTrue();
+        pair.b.restartAgent();
+        return witness;
+    }
+
     private Exec.Output asksInPlain() throws Exception {
-        return attempt(in(pair.a.namespace), "qemu-img", "info", "--image-opts", replica());
+        return attempt(in(pair.a.namespace), "qemu-img", "info", "--image-opts", replica(current()));
+    }
+
+    private Exec.Output asksForTheReplica(Settings.Tls keys) throws Exception {
+        return asksFor(current(), keys);
     }
 
     /** Connects as a foreign client would, without QEMU's own validation of the client's keys. */
-    private Exec.Output asksForTheReplica(Settings.Tls keys) throws Exception {
+    private Exec.Output asksFor(Target target, Settings.Tls keys) throws Exception {
         Path folder = Files.createTempDirectory(dir, "client");
         Files.createSymbolicLink(folder.resolve("ca-cert.pem"), keys.authority());
         Files.createSymbolicLink(folder.resolve("client-cert.pem"), keys.certificate());
@@ -68,13 +149,16 @@ class StorageNetworkTest extends Sandbox {
                 "--object",
                 "tls-creds-x509,id=keys,endpoint=client,sanity-check=off,dir=" + folder,
                 "--image-opts",
-                replica() + ",tls-creds=keys,tls-hostname=" + Settings.Tls.MEMBER);
+                replica(target) + ",tls-creds=keys,tls-hostname=" + Settings.Tls.MEMBER);
     }
 
-    private String replica() throws Exception {
-        String export = pair.a.side().needRecord().target().orElseThrow().export();
+    private Target current() throws Exception {
+        return pair.a.side().needRecord().target().orElseThrow();
+    }
+
+    private String replica(Target target) {
         return "driver=nbd,server.type=inet,server.host=" + pair.b.address + ",server.port=" + Samples.MIRROR_PORT
-                + ",export=" + export;
+                + ",export=" + target.export();
     }
 
     @Test
@@ -93,7 +177,7 @@ class StorageNetworkTest extends Sandbox {
         assertThatThrownBy(() -> connect(target)).hasMessageContaining(pair.a.keys.certificate() + " has expired");
 
         pair.authority.keys("a");
-        exportAsAnOlderAgentDid(target);
+        exportAsAnOlderAgentDid(target, "to-primary", Map.of());
         assertThatThrownBy(() -> connect(target))
                 .hasMessageContaining("cannot connect to " + pair.b.address)
                 .hasMessageContaining("older agent without TLS");
@@ -105,15 +189,27 @@ class StorageNetworkTest extends Sandbox {
         pair.a.connect(volume, FIRST, target, false, pair.b.asReplica(volume, FIRST, target, () -> {}));
     }
 
-    private void exportAsAnOlderAgentDid(Target target) throws Exception {
+    private void exportAsAnOlderAgentDid(Target target, String id, Map<String, Object> options) throws Exception {
         pair.b.mirror.with(GROUP, "v1", side -> {
             side.core.stopExport(call());
             Map<String, String> at = Map.of("host", target.host(), "port", String.valueOf(target.port()));
-            side.coreDaemon.execute(call(), "nbd-server-start", Map.of("addr", Map.of("type", "inet", "data", at)));
+            Map<String, Object> server = new HashMap<>(options);
+            server.put("addr", Map.of("type", "inet", "data", at));
+            side.coreDaemon.execute(call(), "nbd-server-start", server);
             side.coreDaemon.execute(
                     call(),
                     "block-export-add",
-                    Map.of("type", "nbd", "id", "to-primary", "node-name", CoreDaemon.NODE, "name", target.export()));
+                    Map.of(
+                            "type",
+                            "nbd",
+                            "id",
+                            id,
+                            "node-name",
+                            CoreDaemon.NODE,
+                            "name",
+                            target.export(),
+                            "writable",
+                            true));
         });
     }
 

@@ -530,6 +530,15 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
+    void refusesASenderThatDoesNotOwnTheClaim() throws Exception {
+        a.mirror.disconnect(GROUP, a.volume, call());
+        Target target = b.mirror.openTarget(GROUP, b.volume, claim(2, "c"), false, call());
+        try (SnapshotLink link = SnapshotLink.to(target, a.keys)) {
+            assertThatThrownBy(link::hear).hasMessageContaining("only c may send snapshots");
+        }
+    }
+
+    @Test
     void refusesASenderWithTheWrongExportName() throws Exception {
         Target target = b.mirror.openTarget(GROUP, b.volume, FIRST, false, call());
         Target guessed = new Target(target.volume(), target.host(), target.port(), target.export() + "0");

@@ -12,7 +12,9 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -28,6 +30,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
     public static final String CLIENT = "client";
 
     private static final String OBJECT = "keys";
+    private static final String ADMITTED = "admitted";
     /**
      * Disables TLS 1.3. It rekeys a busy connection within hours, which has broken long-lived QEMU connections (QEMU
      * issue 1937).
@@ -59,6 +62,43 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
         byte[] certificates = current();
         use.with(readBy(daemon, endpoint, call));
         recordHeld(endpoint, certificates);
+    }
+
+    /**
+     * Gives the daemon a rule that admits only the certificates of one appliance.
+     *
+     * @return the ID by which QMP commands refer to the rule
+     */
+    public static String admitOnly(StorageDaemon daemon, String appliance, Call call) throws HostException {
+        // QEMU matches the whole subject, which has further parts if the administrator's own CA issued the certificate.
+        List<Map<String, String>> rules = Stream.of("CN=%s", "CN=%s,*", "*,CN=%s", "*,CN=%s,*")
+                .map(subject -> Map.of("match", subject.replace("%s", appliance), "format", "glob", "policy", "allow"))
+                .toList();
+        delete(daemon, ADMITTED, call);
+        daemon.execute(
+                call, "object-add", Map.of("qom-type", "authz-list", "id", ADMITTED, "policy", "deny", "rules", rules));
+        return ADMITTED;
+    }
+
+    /**
+     * Makes every further TLS handshake with the daemon's server fail. Established connections go on. The server's
+     * keys count as outdated from then on, so the agent reopens it when the link is down.
+     */
+    public void refuseNewConnections(StorageDaemon daemon, Call call) throws HostException {
+        assumeHeld(SERVER);
+        byte[] held = read(held(SERVER));
+        byte[] outdated = Arrays.copyOf(held, held.length + 1);
+        outdated[held.length] = '\n';
+        recordHeld(SERVER, outdated);
+        daemon.execute(call, "qom-set", Map.of("path", "/objects/" + OBJECT, "property", "priority", "value", "NONE"));
+    }
+
+    private static void delete(StorageDaemon daemon, String object, Call call) throws HostException {
+        try {
+            daemon.execute(call, "object-del", Map.of("id", object));
+        } catch (Qmp.Refused firstTime) {
+            // The daemon does not have the object yet.
+        }
     }
 
     /** Whether the daemon's server or connection has the certificates that are in the files now. */
@@ -132,11 +172,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
                 endpoint + "-key.pem",
                 files.key());
         link(links, needsDhParameters(daemon.execute(call, "query-version", Map.of())));
-        try {
-            daemon.execute(call, "object-del", Map.of("id", OBJECT));
-        } catch (Qmp.Refused firstTime) {
-            // The daemon has not loaded any keys yet.
-        }
+        delete(daemon, OBJECT, call);
         try {
             daemon.execute(
                     call,
