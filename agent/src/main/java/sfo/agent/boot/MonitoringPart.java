@@ -93,7 +93,7 @@ final class MonitoringPart implements Part {
 
     @Override
     public List<PeerEndpoint<?>> endpoints() {
-        return List.of(sync.endpoint());
+        return sync.endpoints();
     }
 
     /**

@@ -20,8 +20,11 @@ import org.slf4j.LoggerFactory;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.operations.SharedSettingsOperations;
+import sfo.agent.tls.CertificateRefused;
 import sfo.config.load.Settings;
 import sfo.ops.exec.SecretFile;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.SharedSettings;
@@ -84,8 +87,41 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
                 this::exchangeOrLog, FIRST.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
+    public List<PeerEndpoint<?>> endpoints() {
+        return List.of(
+                exchanges(),
+                new PeerEndpoint<>(
+                        DashboardAuthority.PATH,
+                        DashboardAuthority.Request.class,
+                        (caller, request) -> authority().issue(request.domain())));
+    }
+
+    private DashboardAuthority authority() {
+        return new DashboardAuthority(settings(), wiring.join().client());
+    }
+
+    @Override
+    public CompletionStage<Answer> dashboardAuthority() {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    refuseOnWitness();
+                    try {
+                        return Answer.done(
+                                "",
+                                new Authority(
+                                        authority().obtain(current().dashboard().domain())));
+                    } catch (CertificateRefused e) {
+                        return Answer.of(
+                                ExitCode.REFUSED,
+                                "Cannot obtain the certificate: " + e.getMessage()
+                                        + "\nStart or upgrade the agent that has the CA's key, and repeat the command.");
+                    }
+                },
+                thread);
+    }
+
     /** The endpoint for exchanges. A witness receives only the alert channels, and cannot change any setting. */
-    public PeerEndpoint<SharedSettings> endpoint() {
+    private PeerEndpoint<SharedSettings> exchanges() {
         return new PeerEndpoint<>(
                 SharedSettings.PATH,
                 SharedSettings.class,
@@ -104,12 +140,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
             UnaryOperator<SharedSettings.Alerts> alerts, UnaryOperator<SharedSettings.Dashboard> dashboard) {
         return CompletableFuture.supplyAsync(
                 () -> {
-                    if (settings().witness()) {
-                        throw new Invalid(
-                                "appliance",
-                                settings().appliance(),
-                                "one that is not a witness; run the command there");
-                    }
+                    refuseOnWitness();
                     exchange();
                     SharedSettings before = current();
                     SharedSettings after = before.with(
@@ -130,6 +161,12 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
     @Override
     public String dashboardUrl() {
         return url;
+    }
+
+    private void refuseOnWitness() {
+        if (settings().witness()) {
+            throw new Invalid("appliance", settings().appliance(), "one that is not a witness; run the command there");
+        }
     }
 
     private void exchangeOrLog() {

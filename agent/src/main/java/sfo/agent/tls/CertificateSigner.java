@@ -28,6 +28,7 @@ import sfo.protocol.model.Invalid;
 public final class CertificateSigner {
     private static final Duration LIMIT = Duration.ofSeconds(18);
     private static final int LEAST_BITS = 2048;
+    private static final String CONSTRAIN = "--constrain";
 
     /** The signed certificate and the CA's certificate, each as Base64 of its DER encoding. */
     public record Renewed(String certificate, String authority) {}
@@ -62,9 +63,23 @@ public final class CertificateSigner {
         return run(authorityKey, authority, names, publicKey);
     }
 
+    /** Signs a copy of the CA's certificate that permits only these names; see {@link Keys#constrain}. */
+    public static Renewed constrain(Path authorityKey, Path authority, List<String> names) throws HostException {
+        return launch(
+                authorityKey,
+                authority,
+                Stream.concat(Stream.of(CONSTRAIN), names.stream()).toList(),
+                "");
+    }
+
     private static Renewed run(Path authorityKey, Path authority, List<String> names, String publicKey)
             throws HostException {
         parse(publicKey);
+        return launch(authorityKey, authority, names, publicKey);
+    }
+
+    private static Renewed launch(Path authorityKey, Path authority, List<String> names, String publicKey)
+            throws HostException {
         List<String> argv = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -109,15 +124,21 @@ public final class CertificateSigner {
         throw new Invalid("public key", "too short", "at least " + LEAST_BITS + " bits");
     }
 
-    /** The arguments are the CA's key, its certificate, and the appliance or the names of a dashboard. The public key is on standard input. */
+    /**
+     * The arguments are the CA's key, its certificate, and then the appliance, the names of a dashboard, or
+     * {@code --constrain} and the permitted names. The public key is on standard input.
+     */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
-        PublicKey key = parse(new String(System.in.readAllBytes(), StandardCharsets.US_ASCII));
+        String key = new String(System.in.readAllBytes(), StandardCharsets.US_ASCII);
         Path authorityKey = Path.of(args[0]);
         Path authority = Path.of(args[1]);
-        Certificates signed = args.length == 3
-                ? Keys.certify(authorityKey, authority, args[2], key)
+        List<String> names = List.of(args).subList(2, args.length);
+        Certificates signed = names.size() == 1
+                ? Keys.certify(authorityKey, authority, names.get(0), parse(key))
                 : new Certificates(
-                        Keys.certifyWeb(authorityKey, authority, List.of(args).subList(2, args.length), key),
+                        names.get(0).equals(CONSTRAIN)
+                                ? Keys.constrain(authorityKey, authority, names.subList(1, names.size()))
+                                : Keys.certifyWeb(authorityKey, authority, names, parse(key)),
                         Pem.certificate(authority));
         System.out.println(Base64.getEncoder().encodeToString(signed.own().getEncoded()));
         System.out.println(Base64.getEncoder().encodeToString(signed.authority().getEncoded()));

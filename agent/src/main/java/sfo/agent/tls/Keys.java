@@ -17,6 +17,7 @@ import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,8 +32,10 @@ import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.cert.CertIOException;
 import org.bouncycastle.cert.X509CertificateHolder;
@@ -207,6 +210,54 @@ public final class Keys {
     }
 
     /**
+     * The CA's subject and key in a certificate that can vouch only for web servers with these names.
+     *
+     * @param names host names, and IP addresses with the prefix length of a single address
+     */
+    static X509Certificate constrain(Path authorityKey, Path authorityCertificate, List<String> names)
+            throws IOException, GeneralSecurityException {
+        List<GeneralSubtree> permitted = new ArrayList<>();
+        List<GeneralSubtree> excluded = new ArrayList<>();
+        for (String name : names) {
+            boolean address = name.contains("/");
+            permitted.add(subtree(address ? GeneralName.iPAddress : GeneralName.dNSName, name));
+            // A permitted name includes its subdomains, and an appliance may be named like a top-level domain.
+            if (!address && names.stream().noneMatch(other -> other.endsWith("." + name))) {
+                excluded.add(subtree(GeneralName.dNSName, "." + name));
+            }
+        }
+        // A kind of name that the constraints do not mention is unrestricted.
+        permitted.add(subtree(GeneralName.rfc822Name, "dashboard.invalid"));
+        permitted.add(subtree(GeneralName.uniformResourceIdentifier, "dashboard.invalid"));
+        X509Certificate authority = Pem.certificate(authorityCertificate);
+        X509CertificateHolder holder = new JcaX509CertificateHolder(authority);
+        try {
+            return sign(
+                    builder(holder.getSubject(), holder.getSubject(), authority.getPublicKey())
+                            .addExtension(Extension.subjectKeyIdentifier, false, identifier(authority))
+                            .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
+                            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign))
+                            .addExtension(
+                                    Extension.extendedKeyUsage,
+                                    false,
+                                    new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth))
+                            .addExtension(
+                                    Extension.nameConstraints,
+                                    true,
+                                    new NameConstraints(
+                                            permitted.toArray(GeneralSubtree[]::new),
+                                            excluded.toArray(GeneralSubtree[]::new))),
+                    Pem.key(authorityKey));
+        } catch (OperatorCreationException e) {
+            throw new GeneralSecurityException("cannot sign with " + authorityKey, e);
+        }
+    }
+
+    private static GeneralSubtree subtree(int kind, String name) {
+        return new GeneralSubtree(new GeneralName(kind, name));
+    }
+
+    /**
      * Extends the CA's certificate. It keeps its subject and key, so it verifies everything that the previous
      * certificate did. An intermediate CA's certificate is returned unchanged, because only its parent can extend it.
      */
@@ -283,14 +334,19 @@ public final class Keys {
             X509Certificate authority, X500Name subject, PublicKey key, long days)
             throws CertIOException, GeneralSecurityException {
         X509CertificateHolder issuer = new JcaX509CertificateHolder(authority);
-        SubjectKeyIdentifier issuerKey = Objects.requireNonNullElse(
-                SubjectKeyIdentifier.fromExtensions(issuer.getExtensions()), identifier(authority.getPublicKey()));
+        SubjectKeyIdentifier issuerKey = identifier(authority);
         return builder(issuer.getSubject(), subject, key, days)
                 .addExtension(Extension.subjectKeyIdentifier, false, identifier(key))
                 .addExtension(
                         Extension.authorityKeyIdentifier,
                         false,
                         new AuthorityKeyIdentifier(issuerKey.getKeyIdentifier()));
+    }
+
+    private static SubjectKeyIdentifier identifier(X509Certificate authority) throws GeneralSecurityException {
+        return Objects.requireNonNullElse(
+                SubjectKeyIdentifier.fromExtensions(new JcaX509CertificateHolder(authority).getExtensions()),
+                identifier(authority.getPublicKey()));
     }
 
     private static SubjectKeyIdentifier identifier(PublicKey key) throws GeneralSecurityException {

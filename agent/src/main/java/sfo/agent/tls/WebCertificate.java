@@ -28,6 +28,7 @@ public final class WebCertificate {
     private static final Duration RENEWAL = Duration.ofDays(60);
     private static final int BITS = 2048;
     private static final String AUTHORITY_KEY_IDENTIFIER = "2.5.29.35";
+    private static final String NAME_CONSTRAINTS = "2.5.29.30";
 
     /** Obtains a certificate for a public key from the CA. */
     public interface Issuer {
@@ -47,6 +48,23 @@ public final class WebCertificate {
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .distinct()
                 .toList();
+    }
+
+    /**
+     * The PEM form of a CA certificate that a browser may trust.
+     *
+     * @throws CertificateRefused unless it has name constraints, and the cluster's CA has signed it
+     */
+    public static String forBrowsers(X509Certificate constrained, X509Certificate authority) throws CertificateRefused {
+        try {
+            constrained.verify(authority.getPublicKey());
+            if (constrained.getExtensionValue(NAME_CONSTRAINTS) == null) {
+                throw new CertificateRefused("the issuer's answer has no name constraints");
+            }
+            return Pem.text(constrained);
+        } catch (GeneralSecurityException | IOException e) {
+            throw new CertificateRefused("the issuer's answer was not signed by the cluster's CA: " + e, e);
+        }
     }
 
     public Monitoring.Identity files() {

@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import sfo.agent.operations.SharedSettingsOperations;
+import sfo.protocol.control.Answer;
 import sfo.protocol.peer.SharedSettings;
 
 /** The shared settings of b and its peer a. */
@@ -22,5 +23,10 @@ final class FakeSharedSettings implements SharedSettingsOperations {
                 !settings.equals(before),
                 settings,
                 List.of(new Outcome("b", "", ""), new Outcome("a", "", problemOfA))));
+    }
+
+    @Override
+    public CompletionStage<Answer> dashboardAuthority() {
+        return CompletableFuture.completedFuture(Answer.done("", new Authority("-----BEGIN CERTIFICATE-----\n")));
     }
 }

@@ -42,8 +42,12 @@ class SharedSettingsIT extends Scenario {
 
     /** Verifies the certificate and its name. Returns the body and then the status, which is 000 without a connection. */
     private String curl(String... arguments) {
+        return curlTrusting(cluster.folder().resolve("keys/ca.crt"), arguments);
+    }
+
+    private static String curlTrusting(Path authority, String... arguments) {
         List<String> argv = new ArrayList<>(List.of("curl", "--silent", "--show-error", "--noproxy", "*"));
-        argv.addAll(List.of("--cacert", cluster.folder() + "/keys/ca.crt", "--write-out", "\\n%{http_code}"));
+        argv.addAll(List.of("--cacert", authority.toString(), "--write-out", "\\n%{http_code}"));
         argv.addAll(List.of(arguments));
         return Shell.LOCAL.exec(argv.toArray(String[]::new)).out();
     }
@@ -91,6 +95,26 @@ class SharedSettingsIT extends Scenario {
                 .endsWith("200");
         a.sfo.must("dashboard set --remote off");
         assertThat(curl(url(b, set))).endsWith("000");
+    }
+
+    @Test
+    void theCertificateForBrowsersVerifiesEveryDashboard() throws IOException {
+        cluster.start();
+        b.sfo.must("dashboard set --remote on --domain example.test --port", port);
+        Path authority = Files.writeString(
+                cluster.folder().resolve("browser.crt"),
+                b.sfo.must("dashboard ca").json().path("certificate").asText());
+
+        for (Node node : cluster.nodes()) {
+            for (String host : List.of(node.address(), node.name(), node.name() + ".example.test")) {
+                String route = "::" + node.address() + ":" + port;
+                assertThat(curlTrusting(authority, "https://" + host + ":" + port + "/metrics", "--connect-to", route))
+                        .as(host)
+                        .endsWith("401");
+            }
+        }
+        a.killAgent();
+        assertThat(b.sfo.expect(3, "dashboard ca").json().path("text").asText()).contains("a: ", "CA's key");
     }
 
     private void moveFromTheDashboard(Reply settings) throws IOException {

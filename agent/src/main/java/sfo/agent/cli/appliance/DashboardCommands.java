@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Subcommand;
 import sfo.agent.operations.SharedSettingsOperations;
 import sfo.agent.tls.Secrets;
 import sfo.protocol.control.Answer;
@@ -17,7 +18,7 @@ import sfo.protocol.peer.SharedSettings;
 @Command(
         name = "dashboard",
         description = "Set up the dashboard of all members.",
-        subcommands = DashboardCommands.SetVerb.class)
+        subcommands = {DashboardCommands.SetVerb.class, DashboardCommands.Authority.class})
 final class DashboardCommands extends CommandGroup {
     /** A token is present only if the command has just created it. */
     record Body(
@@ -155,8 +156,32 @@ final class DashboardCommands extends CommandGroup {
                     + (body.actions() ? "on" : "off") + ", and storage actions are "
                     + (body.storageActions() ? "on" : "off") + ".\n"
                     + table(body.appliances())
-                    + (body.remote() ? "To avoid a warning, let your browser trust the cluster's ca.crt.\n" : "")
+                    + (body.remote() ? "To avoid the browser's warning, import the output of: sfo dashboard ca\n" : "")
                     + (tokens.isEmpty() ? "" : "\n" + tokens + "Save these now. They are not shown again.\n\n");
+        }
+    }
+
+    @Command(
+            name = "ca",
+            description = {
+                "Print the CA certificate to import into a browser. It is valid only for the names and addresses of the dashboards.",
+                "Import it again after you add an appliance or change --domain. The appliance with the CA's key must be running."
+            },
+            footer = {"", "Examples:", "  sfo dashboard ca > sfo-dashboard.crt"})
+    static final class Authority extends Subcommand {
+        @Override
+        protected Answer run() {
+            return session().await(operations().sharedSettings().dashboardAuthority());
+        }
+
+        @Override
+        protected boolean onlyBody() {
+            return true;
+        }
+
+        @Override
+        protected String render(Object body) {
+            return ((SharedSettingsOperations.Authority) body).certificate();
         }
     }
 }
