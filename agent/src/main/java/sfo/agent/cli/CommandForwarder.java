@@ -213,6 +213,11 @@ public final class CommandForwarder {
                 ExitCode.NEEDS_ATTENTION,
                 "lost contact with " + appliance + " while it ran this command: " + why
                         + ". The change may or may not have been made. To find out, run: sfo status");
+        return print(answer, arguments, session);
+    }
+
+    /** Prints a failure in the form that the arguments ask for, and returns its exit code. */
+    static int print(Answer answer, List<String> arguments, Session session) {
         if (arguments.contains("--json")) {
             session.json(answer);
         } else {

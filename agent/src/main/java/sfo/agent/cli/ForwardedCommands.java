@@ -1,15 +1,19 @@
 package sfo.agent.cli;
 
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.cli.command.Console;
+import sfo.agent.cli.command.Session;
 import sfo.agent.operations.Operations;
+import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.peer.ForwardedCommand;
 
@@ -75,8 +79,15 @@ public final class ForwardedCommands {
         ForwardedCommand.Start start = console.start;
         int exit = ExitCode.NEEDS_ATTENTION.code();
         try {
-            exit = CommandRunner.run(
-                    start.arguments(), console, operations, start.uid(), start.user() + " on " + caller);
+            Session session =
+                    new Session(console, operations, start.uid(), start.user() + " on " + caller, Clock.systemUTC());
+            Optional<String> refusal = ForwardingRoute.refusal(caller, start.arguments(), session);
+            exit = refusal.isPresent()
+                    ? CommandForwarder.print(
+                            Answer.of(ExitCode.REFUSED, "Refused: " + refusal.get() + ". No changes were made."),
+                            start.arguments(),
+                            session)
+                    : CommandRunner.run(start.arguments(), session);
         } catch (Console.Gone e) {
             LOG.info("A command that {} forwarded has ended early: {}", caller, e.getMessage());
         } catch (RuntimeException e) {

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import picocli.CommandLine;
+import sfo.agent.cli.command.Console;
 import sfo.agent.cli.command.Session;
 import sfo.config.load.Section;
 import sfo.config.load.SettingsErrors;
@@ -87,9 +88,7 @@ final class ForwardingRoute {
             }
             Views.StatusView status =
                     session.await(session.operations().appliance().status());
-            List<String> names = parsed.matchedPositionalsSet().stream()
-                    .flatMap(parameter -> parameter.originalStringValues().stream())
-                    .toList();
+            List<String> names = positionals(parsed);
             Optional<String> appliance = parsed.commandSpec().name().equals("apply")
                     ? StandaloneFile.read(session.console.file(names.get(0)), file -> forFile(file, status))
                     : active(group -> isNamed(group, parsed.commandSpec().qualifiedName(), names), status);
@@ -105,6 +104,52 @@ final class ForwardingRoute {
             // Run the command locally, where it meets the same error and reports it.
             return Optional.empty();
         }
+    }
+
+    /** Why this appliance does not run a command that {@code caller} has forwarded; empty if it does. */
+    static Optional<String> refusal(String caller, List<String> arguments, Session session) {
+        try {
+            List<GroupDefinition> groups = session
+                    .await(session.operations().appliance().status())
+                    .groups()
+                    .stream()
+                    .map(Views.GroupView::definition)
+                    .toList();
+            return groups.stream()
+                    .filter(group -> !group.members().contains(caller))
+                    .filter(group -> affected(CommandRunner.parse(arguments), session.console, groups)
+                            .test(group))
+                    .findFirst()
+                    .map(group -> caller + " is not a member of group " + group.name());
+        } catch (CommandLine.ParameterException
+                | SettingsErrors
+                | InvalidPathException
+                | Session.NotReady
+                | CompletionException e) {
+            return Optional.of("cannot tell whether " + caller + " is a member of the group: " + e.getMessage());
+        }
+    }
+
+    /** A command whose group cannot be told from its arguments counts as affecting every group. */
+    private static Predicate<GroupDefinition> affected(
+            CommandLine.ParseResult parsed, Console console, List<GroupDefinition> groups) {
+        List<String> names = positionals(parsed);
+        if (parsed.commandSpec().name().equals("apply") && !names.isEmpty()) {
+            Optional<String> named =
+                    StandaloneFile.read(console.file(names.get(0)), file -> file.value("group", Function.identity()));
+            return group -> named.map(group.name()::equals).orElse(true);
+        }
+        Predicate<GroupDefinition> named =
+                group -> isNamed(group, parsed.commandSpec().qualifiedName(), names);
+        return group -> named.test(group)
+                || names.get(0).equals(group.name())
+                || groups.stream().noneMatch(named);
+    }
+
+    private static List<String> positionals(CommandLine.ParseResult parsed) {
+        return parsed.matchedPositionalsSet().stream()
+                .flatMap(parameter -> parameter.originalStringValues().stream())
+                .toList();
     }
 
     /**

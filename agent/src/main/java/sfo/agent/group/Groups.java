@@ -183,6 +183,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                     around.peers().heardByDetour(c.message().from());
                     return groupMessage(known, c.message());
                 })
+                .onCommand(
+                        any -> any instanceof MirrorMessage m && isWitness(m.from()),
+                        (known, m) -> ignore(((MirrorMessage) m).from()))
                 .onCommand(AskReplica.class, (known, c) -> Effect().none().thenRun(s -> askReplica(c)))
                 .onCommand(
                         MirrorMessage.ReplicaCreated.class,
@@ -220,7 +223,24 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .build();
     }
 
+    /** Goes by this appliance's settings, because the administrator of a witness can change those of the witness. */
+    private boolean isWitness(String appliance) {
+        return around.settings().peers().stream()
+                .anyMatch(peer -> peer.witness() && peer.appliance().equals(appliance));
+    }
+
+    private Effect<RegistryEvent, Known> ignore(String witness) {
+        context.getLog()
+                .warn("ignoring a message in which {} acts as a member; the settings list it as a witness", witness);
+        return Effect().none();
+    }
+
     private Effect<RegistryEvent, Known> groupMessage(Known known, GroupMessage message) {
+        if (message instanceof GroupMessage.Definition offered
+                && isWitness(message.from())
+                && offered.definition().members().contains(message.from())) {
+            return ignore(message.from());
+        }
         boolean introduces = message instanceof GroupMessage.Definition || message instanceof GroupMessage.Beat;
         return pass(known, message.group(), introduces, new GroupMember.PeerSays(message));
     }

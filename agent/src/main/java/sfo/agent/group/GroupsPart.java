@@ -26,6 +26,7 @@ import sfo.agent.membership.Detour;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
 import sfo.agent.membership.PeerEndpoint;
+import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.readiness.PeerResponse;
@@ -35,6 +36,7 @@ import sfo.agent.tiebreaker.Tiebreakers;
 import sfo.ops.api.Call;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -133,8 +135,22 @@ public final class GroupsPart implements Part {
     @Override
     public List<PeerEndpoint<?>> endpoints() {
         return Stream.concat(
-                        Stream.of(requireStarted(detour).endpoint(this::relayed)), tiebreakers().endpoints().stream())
+                        Stream.of(requireStarted(detour).endpoint(this::relayed)),
+                        tiebreakers().endpoints(this::definition).stream())
                 .toList();
+    }
+
+    /** Blocks until the group's actor has answered. */
+    private Optional<GroupDefinition> definition(String group) {
+        if (!claims.containsKey(group)) {
+            return Optional.empty();
+        }
+        CompletableFuture<GroupViews.Known> known = new CompletableFuture<>();
+        registry().tell(new Groups.ToMember(group, new GroupMember.Show(known)));
+        return known.orTimeout(ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+                .join()
+                .state()
+                .definition();
     }
 
     private void relayed(PeerMessage message) {

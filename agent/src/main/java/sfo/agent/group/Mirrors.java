@@ -147,7 +147,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         } else if (message instanceof MirrorMessage.Begun begun) {
             tasks.onBegun(begun);
         } else if (message instanceof MirrorMessage.AskSums request) {
-            tasks.answerSums(request);
+            answerSums(request);
         } else if (message instanceof MirrorMessage.CreateReplica request) {
             provision(request, request.volume());
         } else if (message instanceof MirrorMessage.PrepareReplica request) {
@@ -158,6 +158,21 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
             return decide(message.group(), new MirrorInput.Received(message));
         }
         return this;
+    }
+
+    /** Checksums of small ranges reveal the data, so only the group's members get them. */
+    private void answerSums(MirrorMessage.AskSums request) {
+        if (groups.getOrDefault(request.group(), ReplicationMemory.EMPTY)
+                .assignment()
+                .filter(known -> known.group().members().contains(request.from()))
+                .isPresent()) {
+            tasks.answerSums(request);
+        } else {
+            LOG.warn(
+                    "{} gets no checksums, because it is not known as a member of group {}",
+                    request.from(),
+                    request.group());
+        }
     }
 
     private void refuse(MirrorMessage.BackingRequest request, String why) {

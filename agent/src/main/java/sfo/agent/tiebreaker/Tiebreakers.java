@@ -8,7 +8,9 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.config.load.Settings;
@@ -17,6 +19,7 @@ import sfo.ops.tiebreaker.ShareConnection;
 import sfo.ops.tiebreaker.ShareLogins;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.Terms;
 import sfo.protocol.model.Tiebreaker;
 import sfo.protocol.peer.TiebreakerRequest;
 import sfo.protocol.peer.TiebreakerRequest.Login;
@@ -25,7 +28,7 @@ import sfo.protocol.peer.TiebreakerRequest.Reply;
 /** Connects this appliance to tie-breakers, tests them together with the peers, and shares their credentials. Its methods block. */
 public record Tiebreakers(Supplier<Settings> settings, Supplier<HelloClient> peers) {
     private interface Handler {
-        Optional<Login> answer(TiebreakerRequest request) throws HostException;
+        Optional<Login> answer(String caller, TiebreakerRequest request) throws HostException;
     }
 
     public ShareLogins logins() {
@@ -153,17 +156,31 @@ public record Tiebreakers(Supplier<Settings> settings, Supplier<HelloClient> pee
                 .findFirst();
     }
 
-    public List<PeerEndpoint<?>> endpoints() {
+    /** @param groups finds a group's definition on this appliance */
+    public List<PeerEndpoint<?>> endpoints(Function<String, Optional<GroupDefinition>> groups) {
         return List.of(
-                endpoint(TiebreakerRequest.TEST, Tiebreakers::answerTest),
-                endpoint(TiebreakerRequest.CREDENTIALS, request -> logins().find(request.share())));
+                endpoint(TiebreakerRequest.TEST, (caller, request) -> answerTest(request)),
+                endpoint(TiebreakerRequest.CREDENTIALS, (caller, request) -> {
+                    if (groups.apply(request.group())
+                            .filter(group -> sharesTiebreaker(group, caller, request.share()))
+                            .isEmpty()) {
+                        throw new HostException(caller + " is not a member of a group with this tie-breaker");
+                    }
+                    return logins().find(request.share());
+                }));
+    }
+
+    private static boolean sharesTiebreaker(GroupDefinition group, String caller, Tiebreaker share) {
+        return group.members().contains(caller)
+                && Stream.concat(group.tiebreaker().stream(), group.former().flatMap(Terms::tiebreaker).stream())
+                        .anyMatch(own -> own.id().equals(share.id()));
     }
 
     private PeerEndpoint<?> endpoint(String path, Handler handler) {
         return new PeerEndpoint<>(path, TiebreakerRequest.class, (caller, request) -> {
             try {
                 return server(caller).isPresent()
-                        ? new Reply("", handler.answer(request))
+                        ? new Reply("", handler.answer(caller, request))
                         : new Reply(caller + " is a witness, or not a peer", Optional.empty());
             } catch (HostException e) {
                 return new Reply(String.valueOf(e.getMessage()), Optional.empty());

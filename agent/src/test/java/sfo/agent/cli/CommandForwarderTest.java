@@ -27,6 +27,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
 
@@ -123,6 +124,38 @@ class CommandForwarderTest {
                         .refusal())
                 .isNotEmpty();
         assertThat(active.asked).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "share destroy g1 docs -y",
+                "user passwd g1 ann",
+                "group add g1 c -y",
+                "snapshot create tank now",
+                "clients g1",
+                "apply FILE -y"
+            })
+    void anApplianceOutsideTheGroupIsRefused(String line) throws IOException {
+        Path file = Files.writeString(directory.resolve("g1.conf"), "group = g1, members = [ a, b, c ]");
+        ForwardedCommands receiver = new ForwardedCommands(() -> active, scratch);
+        link = request -> receiver.answer("c", request);
+        FakeConsole console = FakeConsole.script();
+
+        assertThat(type(console, line.replace("FILE", file.toString()))).isEqualTo(3);
+
+        assertThat(console.err.toString()).contains("c is not a member of group g1");
+        assertThat(active.asked).isEmpty();
+    }
+
+    @Test
+    void aMemberMayChangeItsGroupBesideAForeignOne() {
+        GroupDefinition foreign = new GroupDefinition(
+                "g2", 1, "a", List.of("a", "c"), FakeOperations.G1.interfaces(), List.of(), List.of());
+        active.groups.add(FakeOperations.view(foreign, "a"));
+
+        assertThat(type(FakeConsole.script(), "share destroy g1 docs -y")).isZero();
+        assertThat(active.asked).hasSize(1);
     }
 
     @Test

@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import sfo.agent.failover.StepRunner;
 import sfo.agent.rules.group.GroupRules;
@@ -49,6 +50,9 @@ final class InProcessAgents implements AutoCloseable {
 
     /** Selects the messages to drop. */
     volatile Predicate<PeerMessage> lost = message -> false;
+
+    /** Sees each message with its addressee. */
+    volatile BiConsumer<String, PeerMessage> sent = (to, message) -> {};
 
     /** How often two appliances served at once. */
     final AtomicInteger overlaps = new AtomicInteger();
@@ -140,8 +144,14 @@ final class InProcessAgents implements AutoCloseable {
         agents.put(appliance, kit(appliance).spawn(Groups.create(environment)));
     }
 
+    /** Delivers a message of an appliance that does not run here. */
+    void deliver(String to, PeerMessage message) {
+        agent(to).tell(message);
+    }
+
     private void send(String from, String to, PeerMessage message) {
         count();
+        sent.accept(to, message);
         ActorRef<Object> other = agents.get(to);
         if (other != null && agents.containsKey(from) && !lost.test(message)) {
             other.tell(message);
@@ -230,7 +240,9 @@ final class InProcessAgents implements AutoCloseable {
                 new Settings.Endpoint("127.0.0.1", 7800, 7801),
                 new Settings.Tls(mine, mine, mine),
                 // nothing listens on port 1
-                List.of(new Settings.Peer(other, "127.0.0.1", 1, 1, storage(other))),
+                List.of(
+                        new Settings.Peer(other, "127.0.0.1", 1, 1, storage(other)),
+                        new Settings.Peer("w", "127.0.0.1", 1, 1, "127.0.0.1", true, Optional.empty())),
                 List.of(GATEWAY),
                 new Settings.Adapters(Optional.of(folder.resolve("world"))),
                 storage(appliance),
