@@ -167,7 +167,7 @@ final class DashboardCommands extends CommandGroup {
                 "Print the CA certificate to import into a browser. It is valid only for the names and addresses of the dashboards.",
                 "Import it again after you add an appliance or change --domain. The appliance with the CA's key must be running."
             },
-            footer = {"", "Examples:", "  sfo dashboard ca > sfo-dashboard.crt"})
+            footer = {"", "Examples:", "  sfo dashboard ca"})
     static final class Authority extends Subcommand {
         @Override
         protected Answer run() {
