@@ -18,6 +18,7 @@ import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
 import sfo.ops.server.ShareDirectories;
+import sfo.ops.share.smb.GuardedShares;
 import sfo.ops.share.smb.PersistentHandles;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.GroupDefinition;
@@ -51,6 +52,7 @@ public final class ServerFindings {
                     "to restart them, run on the active appliance: sfo group set " + group.name()
                             + " --durability strict"));
         }
+        GuardedShares.finding(servers, smb, group.members().size()).ifPresent(found::add);
         Set<Path> files = openFiles(smb, mounts.values());
         if (PersistentHandles.areUsedFor(group.shares())) {
             for (Share share : group.shares()) {

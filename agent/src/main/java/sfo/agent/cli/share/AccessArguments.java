@@ -41,7 +41,7 @@ final class AccessArguments {
         if (read != null) {
             options.put(Rights.READ, Rights.value(read));
         }
-        if (readOnly && !options.getOrDefault(Rights.WRITE, "").isEmpty()) {
+        if (readOnly && !List.of("", Rights.ALL).contains(options.getOrDefault(Rights.WRITE, ""))) {
             throw new Session.Usage("--read-only cannot be combined with --write; name the readers with --read");
         }
         if (everyone) {

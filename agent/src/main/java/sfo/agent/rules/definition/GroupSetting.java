@@ -67,7 +67,7 @@ public enum GroupSetting {
             "unmodified-servers",
             SettingType.Choice.ON_OFF,
             "off",
-            "Run Samba, NFS-Ganesha and tgt without the agent's libraries, except those that decide who may read what, for example to report a bug to their maintainers. Of the acknowledged changes, only writes then survive a power cut. A change restarts the servers.",
+            "Run Samba, NFS-Ganesha and tgt without the agent's libraries, except the one that enforces ACLs over NFS, for example to report a bug to their maintainers. Of the acknowledged changes, only writes then survive a power cut. A change restarts the servers.",
             group -> group.serverSettings().unmodified() ? "on" : "off",
             (group, value, now) ->
                     group.withServerSettings(group.serverSettings().withUnmodified(value.equals("on"))));

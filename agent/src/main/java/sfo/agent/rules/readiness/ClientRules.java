@@ -30,7 +30,8 @@ public final class ClientRules {
             reasons.add(ReasonCode.SERVERS_UNMODIFIED.warns(
                     "Group " + group.name()
                             + " runs its servers unmodified. A power cut can lose acknowledged changes other"
-                            + " than writes, and a move interrupts SMB requests and makes NFS clients wait for the full grace period.",
+                            + " than writes, and a move interrupts SMB requests and makes NFS clients wait for the full grace period."
+                            + " SMB shares show no Previous Versions.",
                     "run on the active appliance: sfo group set " + group.name() + " --unmodified-servers off"));
         }
         reasons.addAll(clientDurability(group));

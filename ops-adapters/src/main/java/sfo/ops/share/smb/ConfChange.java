@@ -55,13 +55,23 @@ final class ConfChange {
 
     /** @param account the session's Unix account; empty if it could not be looked up */
     boolean affects(SmbClients.Session session, Optional<SmbAccount> account) {
+        return concerning(session, account).anyMatch(change -> change.affects(session.address(), account));
+    }
+
+    /** See {@link ShareChange#restricts}. */
+    boolean restricts(SmbClients.Session session, Optional<SmbAccount> account) {
+        return concerning(session, account)
+                // The handles of a removed share cannot be reclaimed.
+                .anyMatch(change -> !change.after().isEmpty() && change.restricts(session.address(), account));
+    }
+
+    private Stream<ShareChange> concerning(SmbClients.Session session, Optional<SmbAccount> account) {
         // Each login gets its own copy of [homes], under the user's name.
         boolean hasHome = account.filter(SmbAccount::isGuest).isEmpty();
         return Stream.concat(session.shares().stream(), hasHome ? Stream.of(SmbConf.HOMES) : Stream.empty())
                 .filter(before::containsKey)
                 .map(share ->
-                        new ShareChange(before.getOrDefault(share, Map.of()), after.getOrDefault(share, Map.of())))
-                .anyMatch(change -> change.affects(session.address(), account));
+                        new ShareChange(before.getOrDefault(share, Map.of()), after.getOrDefault(share, Map.of())));
     }
 
     /**

@@ -92,20 +92,35 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
 
     /** @param account empty if it could not be looked up */
     boolean affects(String address, Optional<SmbAccount> account) {
-        // Treat the account as unknown with "guest only", because some lists then apply to the guest account and others
-        // to the user.
-        Optional<SmbAccount> known = account.filter(user -> !after.containsKey("guest only"));
-        Function<String, Optional<Boolean>> names = entry -> known.flatMap(user -> user.isNamedBy(entry));
+        Function<String, Optional<Boolean>> names = names(account);
         return Stream.concat(before.keySet().stream(), after.keySet().stream())
                         .anyMatch(key -> changes(key) && !RELOADABLE.containsKey(key))
-                || (changes(GUESTS)
+                || restricts(address, account)
+                || !Match.of(after, ADMINS, names).equals(Match.of(before, ADMINS, names))
+                || !writeRestrictions(after, names).equals(writeRestrictions(before, names));
+    }
+
+    /** Whether the client may lose a right. It must then lose its open files too, which keep the rights of their time. */
+    boolean restricts(String address, Optional<SmbAccount> account) {
+        Function<String, Optional<Boolean>> names = names(account);
+        List<Match> restrictions = writeRestrictions(after, names);
+        return (changes(GUESTS)
                         && !isOn(after, GUESTS)
-                        && known.map(SmbAccount::isGuest).orElse(true))
+                        && known(account).map(SmbAccount::isGuest).orElse(true))
                 || ((changes(ALLOW) || changes(DENY)) && !admits(address))
                 || (changes(VALID) && !staysValid(names))
                 || !Match.of(after, INVALID, names).implies(Match.of(before, INVALID, names))
-                || !Match.of(after, ADMINS, names).equals(Match.of(before, ADMINS, names))
-                || !writeRestrictions(after, names).equals(writeRestrictions(before, names));
+                || !Match.of(before, ADMINS, names).implies(Match.of(after, ADMINS, names))
+                || (!restrictions.isEmpty() && !restrictions.equals(writeRestrictions(before, names)));
+    }
+
+    /** With "guest only", some lists apply to the guest account and others to the user, so the account is unknown. */
+    private Optional<SmbAccount> known(Optional<SmbAccount> account) {
+        return account.filter(user -> !after.containsKey("guest only"));
+    }
+
+    private Function<String, Optional<Boolean>> names(Optional<SmbAccount> account) {
+        return entry -> known(account).flatMap(user -> user.isNamedBy(entry));
     }
 
     private boolean changes(String key) {

@@ -246,6 +246,13 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
                 exec.tell(call, "smbcontrol", "-s", server.file(CONF).toString(), "--", "all", "close-share", share);
             }
         }
+        clients.revoke(
+                server,
+                sessions.stream()
+                        .filter(session -> change.restricts(session, Optional.ofNullable(accounts.get(session.uid()))))
+                        .map(SmbClients.Session::pid)
+                        .toList(),
+                call);
         clients.disconnect(server, affected, call);
     }
 

@@ -125,6 +125,23 @@ class PersistentHandlesTest extends Sandbox {
                 .isEqualTo(joined ? 0 : Smb2.NOT_FOUND);
     }
 
+    @ParameterizedTest
+    @CsvSource({"hide files, /x/, true", "read list, nobody, false"})
+    void aClientKeepsItsHandlesThroughAChangeUnlessItLosesARight(String option, String value, boolean kept)
+            throws Exception {
+        host.createFiles();
+        adapter("a").apply(host.smbServer(Samples.guestShare("one", 1, "one", Map.of())), call());
+        host.open();
+        ByteBuffer request = request(1).putInt(24 + 4, 0);
+        ByteBuffer handle = handle(create(connect("one"), "file", SHARE_NOTHING, BATCH_OPLOCK, request));
+
+        adapter("a").apply(host.smbServer(Samples.guestShare("one", 1, "one", Map.of(option, value))), call());
+
+        ByteBuffer reclaim = reclaim(handle, 1).putInt(24 + 32, 0);
+        assertThat(create(connect("one"), "file", SHARE_NOTHING, reclaim).getInt(8))
+                .isEqualTo(kept ? 0 : Smb2.NOT_FOUND);
+    }
+
     private SmbServerAdapter adapter(String appliance) {
         return new SmbServerAdapter(EXEC, host.servers(appliance));
     }
