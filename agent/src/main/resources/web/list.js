@@ -50,11 +50,16 @@ export function pagedList({ noun, rows, text, render, none }) {
   ];
 }
 
-/** Columns map a heading to a function of the row. On a phone, each row becomes a block with labelled lines. */
-export function table(columns, key) {
+/**
+ * Columns map a heading to a function of the row. On a phone, each row becomes a block with labelled lines.
+ * @param [below] a function of the row, whose result spans all columns
+ */
+export function table(columns, key, below) {
   const entries = Object.entries(columns);
   return rows => h('table', {},
     h('thead', {}, h('tr', {}, entries.map(([heading]) => h('th', { scope: 'col' }, heading)))),
-    h('tbody', {}, rows.map(row => h('tr', { key: key(row) },
-      entries.map(([heading, cell]) => h('td', { 'data-label': heading }, h('div', {}, cell(row))))))));
+    h('tbody', {}, rows.flatMap(row => [
+      h('tr', { key: key(row) }, entries.map(([heading, cell]) => h('td', { 'data-label': heading }, h('div', {}, cell(row))))),
+      ...(below ? [h('tr.below', { key: `${key(row)} below` }, h('td', { colspan: entries.length }, h('div', {}, below(row))))] : []),
+    ])));
 }

@@ -41,16 +41,16 @@ export function sharesPage(cluster) {
     text: share => [share.name, share.group, share.protocol, share.volume, share.path, ...share.clients, ...Object.values(share.options)].join(' '),
     none: none('shares', 'share'),
     render: table({
-      Share: share => [h('strong', {}, share.name), note(share.options.comment), mountLines(share, groups)],
+      Share: share => [h('strong', {}, share.name), note(share.options.comment)],
       Protocol: share => h('span.tag', {}, share.protocol),
       Group: share => share.group,
       Directory: share => h('code', {}, `${share.volume}:/${share.path || 'data'}`),
       Access: share => [`${share.readOnly ? 'Read-only' : 'Read-write'}${share.guest ? ', guests' : ''}`,
-        !share.guest && ['write', 'read'].map(key => share.options[key] && note(`${words(key)}: ${namesIn(share.options[key])}`)), reachView(share, groups)],
+        !share.guest && ['write', 'read'].map(key => share.options[key] && note(`${words(key)}: ${namesIn(share.options[key])}`))],
       // Options such as "hosts deny" and "valid users" change who may connect, so all of them are shown.
       Clients: share => [share.clients.join(', ') || AUDIENCES[share.options.audience] || muted('No address list'), options(share).map(note)],
       ...actionsColumn(shareButtons, cluster),
-    }, keyOf),
+    }, keyOf, share => [mountLines(share, groups), reachView(share, groups)]),
   }))];
 }
 

@@ -27,7 +27,7 @@ export const namesIn = option => option?.replaceAll(',', ', ') ?? '';
  */
 const audience = (name, initial, when) => ({
   name, label: 'Allowed clients', initial, when, ifChanged: true,
-  choices: { ...(initial === 'local' && { local: 'The networks of the failover interface' }), listed: 'Only those that I name', everyone: 'Every host that can reach the address' },
+  choices: { ...(initial === 'local' && { local: 'The group\'s own networks' }), listed: 'Named clients', everyone: 'Every host on any network' },
   sends: value => Object.fromEntries(value === 'everyone' ? [['audience', value]] : []),
 });
 
@@ -46,7 +46,7 @@ function userFields(share) {
       initial: !share ? '' : share.guest ? 'guest' : named ? 'named' : 'all',
       choices: {
         ...(!share && { '': 'Choose…' }),
-        named: 'Only the users and groups that I name',
+        named: 'Named users and groups',
         all: validUsers ? `Its "valid users": ${validUsers}` : 'Every user with a password',
         guest: 'Anyone, without a password',
       },

@@ -214,7 +214,7 @@ class DashboardIT extends Scenario {
 
         browser.press("ect" + Browser.TAB + Browser.TAB + Browser.ENTER + Browser.ENTER);
         browser.awaitText(".range", "51–75 of 1,000");
-        assertThat(browser.count("tbody tr")).isEqualTo(25);
+        assertThat(browser.count("tbody tr:not(.below)")).isEqualTo(25);
         assertThat(browser.text("tbody tr:first-child strong")).isEqualTo("project-51");
         browser.screenshot("shares");
         assertFitsAPhone("shares-phone");
