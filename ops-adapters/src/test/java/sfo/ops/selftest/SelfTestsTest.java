@@ -130,7 +130,7 @@ class SelfTestsTest extends Sandbox {
         "smb, sync-changes, linkat, linking",
         "smb, sync-changes, unlinkat, deleting a file",
         "smb, sync-changes, sendmsg, renaming",
-        "smb, guard-shares, chdir_current_service, refusing to create a LUN",
+        "smb, guard-shares, openat, refusing to create a LUN",
         "smb, guard-shares, is_visible_fsp, hiding the LUNs",
         "smb, guard-shares, smbd_check_access_rights_fsp, refusing a closed version",
         "smb, guard-shares, mkdirat, refusing to create a directory",

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
@@ -37,6 +38,8 @@ public final class GuardedShares {
 
     private static final String VETO = "veto files";
 
+    private static final Pattern MODULE_OPTION = Pattern.compile("^[^=#]*:");
+
     private GuardedShares() {}
 
     /** Prepares a server that is about to start, and whose libraries are unpacked. */
@@ -58,10 +61,16 @@ public final class GuardedShares {
                     volumes.stream().map(volume -> volume + "\n").collect(Collectors.joining()));
         }
         StringBuilder settings = new StringBuilder();
+        Map<String, String> sections = SmbConf.sections(config);
         for (var share : ConfChange.parse(config).entrySet()) {
             String path = share.getValue().get("path");
             if (path != null) {
                 settings.append('[').append(share.getKey()).append("]\n");
+                // Samba forgets the options of a share's modules when the section begins again.
+                sections.getOrDefault(share.getKey(), "")
+                        .lines()
+                        .filter(MODULE_OPTION.asPredicate())
+                        .forEach(line -> settings.append(line).append('\n'));
                 settings.append(substitute(share.getValue(), resolved(path), volumes, adopted));
             }
         }

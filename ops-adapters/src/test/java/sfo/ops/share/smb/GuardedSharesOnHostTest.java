@@ -129,7 +129,7 @@ class GuardedSharesOnHostTest extends Sandbox {
         }
         assertThat(reads("s", user, ".zfs/snapshot/" + SNAPSHOT + "/mode/f")).isFalse();
 
-        inVolume("chmod 770 docs/mode");
+        inVolume("chmod 775 docs/mode");
         assertThat(reads("s", user, OLD + "mode/f")).isTrue();
     }
 
@@ -290,8 +290,12 @@ class GuardedSharesOnHostTest extends Sandbox {
                 EXEC, dir.resolve("a"), new Preload.Policy(source, kind -> !cause.equals("untested"), List.of()));
         createOwnFiles();
         inVolume("echo salaries >docs/x.tmp");
-        Share docs = share("docs", 2, "docs", false, "");
+        Share docs = share("docs", 2, "docs", false, "force user=root; vfs objects=recycle; recycle:repository=bin");
         serve(docs);
+        host.smb("docs", USER, "del luns/f");
+        assertThat(host.volume.resolve("docs/bin/f"))
+                .as("the options of modules still apply")
+                .exists();
         assertThat(reads("docs", USER, OLD + "deleted")).isFalse();
         serve(docs, share("all", 1, ".", false, "admin users=daemon; veto files=/*.tmp/"));
 
@@ -339,7 +343,8 @@ class GuardedSharesOnHostTest extends Sandbox {
             assertThat(client.ask("ls f")).contains(" f ");
         }
         assertThat(readable("all", USER, "", "docs/f", "luns/f", ".sfo/f")).containsExactly("docs/f");
-        assertThat(readable("all", USER, OLD, "luns/f", ".sfo/f")).isEmpty();
+        assertThat(readable("all", USER, OLD, "docs/deleted", "luns/f", ".sfo/f"))
+                .containsExactly("docs/deleted");
         assertThat(reads("docs", USER, OLD + "deleted")).isTrue();
     }
 
