@@ -14,7 +14,7 @@ import sfo.protocol.model.ShellWord;
 @Command(
         name = "browse",
         description = "List a directory of a snapshot, 100 entries at a time. Symbolic links are not followed.",
-        footer = {"", "Example: sfo snapshot browse g1/tank monday --path data/docs"})
+        footer = {"", "Example: sfo snapshot browse g1/tank monday --path docs"})
 final class BrowseSnapshot extends SnapshotCommands.OnSnapshot {
     @Option(
             names = "--path",

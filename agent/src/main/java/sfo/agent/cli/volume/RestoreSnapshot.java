@@ -28,7 +28,7 @@ import sfo.protocol.model.Destination;
             "",
             "Examples:",
             "  sfo snapshot restore g1/tank monday --dry-run",
-            "  sfo snapshot restore g1/tank monday --path data/docs --to data/old-docs",
+            "  sfo snapshot restore g1/tank monday --path docs/reports --to docs/old-reports",
             "  sfo snapshot restore g1/tank monday --lun vm/1",
             "  sfo snapshot restore g1/tank 2027-01-31 --from backup@vault:/srv/tank --path data"
         })
