@@ -87,11 +87,19 @@ static bool is_shown(const char *name) {
     return run && snprintf(marker, sizeof marker, "%s/shown/%s", run, name) > 0 && access(marker, F_OK) == 0;
 }
 
+/* A ZFS dataset may ignore case. */
+static bool is_same(int directory, const char *name, const char *other_name) {
+    struct stat one, other;
+    return strcmp(name, other_name) == 0 ||
+           (fstatat(directory, name, &one, AT_SYMLINK_NOFOLLOW) == 0 && fstatat(directory, other_name, &other, AT_SYMLINK_NOFOLLOW) == 0 &&
+            one.st_dev == other.st_dev && one.st_ino == other.st_ino);
+}
+
 static bool is_hidden(int directory, const char *name) {
     static const char *const names[] = {".sfo", "luns", ".snapshots", ".zfs", "lost+found", NULL};
     const char *const *known = names;
-    while (*known && strcmp(*known, name) != 0) known++;
-    return *known && is_volume_root(directory) && !is_shown(name);
+    while (*known && strcasecmp(*known, name) != 0) known++;
+    return *known && is_same(directory, name, *known) && is_volume_root(directory) && !is_shown(*known);
 }
 
 static __thread int listed_directory = -1;

@@ -36,8 +36,8 @@ abstract class NfsAccessContract extends Sandbox {
     void mountVolume() {
         mountNew("vol", "ext4", 32);
         sh("""
-                cd vol; umask 22; mkdir -p .sfo/private luns .snapshots/one/.sfo .zfs data/.sfo data/luns
-                for file in .sfo/private luns .snapshots/one .snapshots/one/.sfo .zfs data/.sfo data/luns data .; do
+                cd vol; umask 22; mkdir -p .sfo/private luns .snapshots/one/.sfo .zfs data/.sfo data/luns LUNS
+                for file in .sfo/private luns .snapshots/one .snapshots/one/.sfo .zfs data/.sfo data/luns LUNS data .; do
                     printf text >$file/file
                 done
                 """);
@@ -203,7 +203,7 @@ abstract class NfsAccessContract extends Sandbox {
         serve(export("n", 1, "data", AS_ROOT), export("all", 2, ".", AS_ROOT));
 
         assertHidden("all", ".sfo/private/file", "luns/file", ".snapshots/one/file", ".zfs/file");
-        assertThat(List.of("all/data/.sfo/file", "all/data/luns/file", "n/.sfo/file", "n/luns/file"))
+        assertThat(List.of("all/data/.sfo/file", "all/data/luns/file", "all/LUNS/file", "n/.sfo/file", "n/luns/file"))
                 .as("a user's directories of the same names")
                 .allMatch(file -> reads(file, 3) && reads(file, 4));
         assertThat(sh("stat -c %a vol/.sfo")).isEqualTo("700");
