@@ -227,6 +227,13 @@ abstract class NfsAccessContract extends Sandbox {
 
         serve(all, export("nested", 4, "luns", Map.of(NfsExport.MOUNT_PATH, "/all/luns")));
         assertThat(reads("all/luns/file", 3)).isTrue();
+        assertThat(reads("all/.sfo/private/file", 3)).isFalse();
+    }
+
+    @Test
+    void anExportThatIsNestedInAHiddenDirectoryStaysReachable() throws Exception {
+        serve(export("all", 1, ".", AS_ROOT), export("nested", 2, "luns", Map.of(NfsExport.MOUNT_PATH, "/all/luns")));
+
         assertThat(reads("all/luns/file", 4)).isTrue();
         assertHidden("all", ".sfo/private/file");
     }
