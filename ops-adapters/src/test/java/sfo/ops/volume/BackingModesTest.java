@@ -9,7 +9,7 @@ import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 
 @HostTest
-class BackingTest extends Sandbox {
+class BackingModesTest extends Sandbox {
     private final Backing backing =
             new Backing(dir.resolve("tank.img"), Samples.volume("tank", 64L << 20, Volume.FileSystem.EXT4));
 
