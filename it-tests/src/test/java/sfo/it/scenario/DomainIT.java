@@ -23,23 +23,39 @@ import sfo.testing.LongTest;
 class DomainIT extends Scenario {
     private static final String ADMIN = "Hunter-two-and-3";
     private static final String ALICE = "Alice-has-1-too";
+    private static final String BOB = "Bob-has-1-as-well";
+    private static final String CAROL = "Carol-only-reads-1";
+    private static final String DENIED = "NT_STATUS_ACCESS_DENIED";
     private static final String CONTROLLER = "10.77.0.50";
 
     @Test
     void domainUsersLogInOnEitherApplianceAfterOneJoin() throws Exception {
         assumeThat(Path.of("/usr/share/samba/setup")).as("samba-ad-provision").isDirectory();
-        serve(realServers().stepFaults().tools("samba", "samba-tool", "winbindd"));
+        serve(realServers().stepFaults().beforeStart(HostFiles::separateEtc).tools("samba", "samba-tool", "winbindd"));
         startController();
         assertThat(join(4, "not-the-password"))
                 .contains("failed to join the domain")
                 .doesNotContain("not-the-password");
         assertThat(join(0, ADMIN)).contains("CORP.TEST").doesNotContain("DNS update failed");
-        a.sfo.must("share create demo staff --smb --option", "valid users=@\"CORP\\head office\"");
+        for (String wrong : List.of(
+                "CORP\\alcie",
+                "CORP\\head office",
+                "@CORP\\alice",
+                "CROP\\alice",
+                "@CORP\\Domain Users,CORP\\Domain Users",
+                "@CORP\\newsletter",
+                "@CORP\\Administrators")) {
+            Reply refusal = a.sfo.refused("ACCOUNT-MISSING", "share create demo staff --smb --write", wrong);
+            assertThat(refusal.out()).contains("does not exist");
+        }
+        a.sfo.must("share create demo staff --smb --write", "@CORP\\head office", "--read", "CORP\\carol");
+        a.sfo.must("share create demo listed --smb --option", "valid users=@\"CORP\\head office\"");
         a.sfo.must("share create demo scans --smb --guest");
         a.sfo.must("share set demo scans --option", "force user=CORP\\alice");
         aliceWrites("on-a");
-        String owner = owner(a, "on-a");
-        assertThat(owner).matches("1\\d{7}:1\\d{7}\\s");
+        assertRightsHold("on-a");
+        String owner = owner(a, "staff/on-a");
+        assertThat(owner).matches("1\\d{7}:\\d+\\s");
 
         cluster.awaitReady(a);
         var before = b.dump();
@@ -47,12 +63,18 @@ class DomainIT extends Scenario {
         b.failStep("raised-interface", "apply hang-ms 4000");
         cluster.failOverTo(b);
         aliceWrites("on-b");
-        assertThat(owner(b, "on-b")).isEqualTo(owner);
+        assertRightsHold("on-a");
+        assertRightsHold("on-b");
+        assertThat(owner(b, "staff/on-b")).isEqualTo(owner);
         assertThat(StockClients.of(cluster).smbError("scans", "mkdir scan", "-U%"))
                 .isEmpty();
-        assertThat(owner(b, "scan")).isEqualTo(owner);
+        assertThat(owner(b, "scans/scan")).isEqualTo(owner);
         assertThat(smbAs("alice%wrong", "off", "ls")).contains("NT_STATUS_LOGON_FAILURE");
-        assertThat(smbAs("Administrator%" + ADMIN, "off", "ls")).contains("NT_STATUS_ACCESS_DENIED");
+        assertThat(smbError("listed", "alice%" + ALICE, "put /etc/hosts hers")).isEmpty();
+        assertThat(smbError("listed", "bob%" + BOB, "put /etc/passwd hers")).isEmpty();
+        assertThat(smbError("listed", "carol%" + CAROL, "ls")).contains(DENIED);
+        b.sfo.refused("ACCOUNT-MISSING", "share set demo staff --read", "CORP\\carlo");
+        b.sfo.must("share set demo staff --read", "corp\\Carol,@CORP\\Domain Guests");
         b.output("pkill", "-KILL", "winbindd|^wb"); // pkill sees only b's own processes.
         aliceWrites("started-again");
 
@@ -64,12 +86,27 @@ class DomainIT extends Scenario {
         a.sh("ip -n sfo-demo route del unreachable " + CONTROLLER);
         assertThat(HostDump.differences(before, b.dump())).isEmpty();
         assertThat(filesContaining(cluster, ADMIN)).allMatch(file -> file.startsWith("controller/"));
+        b.sfo.must("share set demo staff --read", "CORP\\carol,CORP\\Guest");
         a.sfo.must("domain leave demo -y");
         assertThat(smbAs("alice%" + ALICE, "off", "ls")).contains("NT_STATUS_");
     }
 
+    /** Alice's colleague changes her file, the reader only reads it, and another user of the domain stays out. */
+    private void assertRightsHold(String file) {
+        assertThat(smbError("staff", "bob%" + BOB, "put /etc/passwd " + file)).isEmpty();
+        assertThat(smbError("staff", "carol%" + CAROL, "get " + file + " /dev/null"))
+                .isEmpty();
+        assertThat(smbError("staff", "carol%" + CAROL, "put /etc/hosts " + file))
+                .contains(DENIED);
+        assertThat(smbError("staff", "Administrator%" + ADMIN, "ls")).contains(DENIED);
+    }
+
+    private String smbError(String share, String user, String commands) {
+        return StockClients.of(cluster).smbError(share, commands, "-UCORP/" + user);
+    }
+
     private static String owner(Node node, String file) {
-        return node.sh("stat -c %u:%g " + TANK + "/data/" + file);
+        return node.sh("stat -c %u:%g " + TANK + "/" + file);
     }
 
     private void startController() throws IOException {
@@ -82,12 +119,15 @@ class DomainIT extends Scenario {
                     --host-ip=$1 --adminpass="$2" --option='dns forwarder=' \\
                     --option='server services=s3fs rpc ldap cldap kdc winbindd dns'
                 samba-tool user create alice "$3"
+                samba-tool user create bob "$4"
+                samba-tool user create carol "$5"
+                samba-tool group add newsletter --group-type=Distribution
                 samba-tool group add 'head office'
-                samba-tool group addmembers 'head office' alice
+                samba-tool group addmembers 'head office' alice,bob
                 mkdir -p /run/samba
                 samba --model=single >log.out 2>&1
                 """;
-        client().output("sh", "-ec", script, home.toString(), CONTROLLER, ADMIN, ALICE);
+        client().output("sh", "-ec", script, home.toString(), CONTROLLER, ADMIN, ALICE, BOB, CAROL);
         String login = "smbclient -s /dev/null -U CORP/alice%" + ALICE + " -L " + CONTROLLER;
         until("the controller answers", () -> client().succeeds(login));
     }

@@ -3,13 +3,12 @@ package sfo.ops.share.smb;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
@@ -31,6 +30,12 @@ import sfo.protocol.plan.Resource.SmbServer;
 public final class DomainMember {
     /** The smb.conf key from which domain-member.sh reads the name servers. */
     private static final String NAME_SERVERS = "sfo:name servers";
+    /**
+     * The global, domain local and universal security groups. Distribution groups and a controller's
+     * built-in groups give their members no rights on a member server.
+     */
+    private static final String SECURITY_GROUP =
+            "(|(groupType=-2147483646)(groupType=-2147483644)(groupType=-2147483640))";
 
     private final Exec exec;
     private final GroupServers servers;
@@ -116,26 +121,27 @@ public final class DomainMember {
     /** See {@link sfo.ops.api.Host#domainAccounts}. Asks a domain controller, because no server may be running yet. */
     public synchronized Set<String> existing(String group, Domain domain, Path state, Set<String> names, Call call)
             throws HostException {
-        String prefix = "(?i)^@?" + Pattern.quote(domain.workgroup() + "\\");
-        String filter = names.stream()
-                .map(name -> "(&(objectClass=" + (name.startsWith("@") ? "group" : "user") + ")(sAMAccountName="
-                        + name.substring(name.indexOf('\\') + 1)
-                                .replace("(", "\\28")
-                                .replace(")", "\\29") + "))")
-                .collect(Collectors.joining("", "(|", ")"));
         Server server = servers.server(group, "join");
         SmbServer member = new SmbServer(group, List.of(), Map.of(), state.toString(), Optional.of(domain));
         try {
             SmbConf.write(server, SmbConf.render(member, server.folder()));
-            List<String> argv = new ArrayList<>(script(servers, server, "search"));
-            argv.add(filter);
-            List<String> lines = exec.need(call, servers.inView(server, argv, List.of(state)), "")
-                    .lines()
-                    .toList();
-            return names.stream()
-                    .filter(name ->
-                            lines.stream().anyMatch(name.replaceFirst(prefix, "sAMAccountName: ")::equalsIgnoreCase))
-                    .collect(Collectors.toSet());
+            Set<String> found = new HashSet<>();
+            for (String name : names) {
+                String[] parts = name.replaceFirst("^@", "").split("\\\\", 2);
+                if (!parts[0].equalsIgnoreCase(domain.workgroup())) {
+                    continue;
+                }
+                List<String> argv = new ArrayList<>(script(servers, server, "search"));
+                argv.add("(&%s(sAMAccountName=%s))"
+                        .formatted(
+                                name.startsWith("@") ? SECURITY_GROUP : "(objectClass=user)",
+                                parts[1].replace("(", "\\28").replace(")", "\\29")));
+                if (exec.need(call, servers.inView(server, argv, List.of(state)), "")
+                        .contains("sAMAccountName:")) {
+                    found.add(name);
+                }
+            }
+            return found;
         } finally {
             RunFiles.delete(server.folder());
         }
