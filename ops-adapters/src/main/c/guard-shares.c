@@ -35,6 +35,8 @@ int security_session_user_level(struct session *session, const void *domain);
 
 uint32_t smbd_check_access_rights_fsp(struct file *parent, struct file *file, bool privileged, uint32_t rights);
 
+int sys_setgroups(gid_t primary, int count, gid_t *groups);
+
 #define ACCESS_DENIED 0xC0000022
 enum { SECURITY_USER = 10 };
 /* MS-SMB2 2.2.13.1. For a directory, READ_DATA is the right to list it. */
@@ -48,6 +50,17 @@ static char root[PATH_MAX];
 bool chdir_current_service(struct connection *connection) {
     share = connection;
     return REAL(chdir_current_service)(connection) && getcwd(root, sizeof root);
+}
+
+/* The group of .snapshots, as in VolumeModes.java. No account has it, so only Samba's sessions can enter that directory. */
+enum { SNAPSHOT_GROUP = 69998 };
+
+/* Samba calls this whenever it assumes a user's identity. */
+int sys_setgroups(gid_t primary, int count, gid_t *groups) {
+    gid_t all[count + 1];
+    for (int i = 0; i < count; i++) all[i] = groups[i];
+    all[count] = SNAPSHOT_GROUP;
+    return REAL(sys_setgroups)(primary, count + 1, all);
 }
 
 /*
@@ -123,8 +136,8 @@ uint32_t smbd_check_access_rights_fsp(struct file *parent, struct file *file, bo
     char path[PATH_MAX], live[PATH_MAX];
     enum place place = place_of_file(file, path, live);
     /* The module shadow_copy2 asks for exactly this right. A client that does so finds no entry visible. */
-    bool allowed = place == ORDINARY || (place == VERSIONS && rights == READ_DATA) ||
-                   (place == VERSION && is_still_open(path, live, rights));
+    if (place == VERSIONS && rights == READ_DATA) return 0;
+    bool allowed = place == ORDINARY || (place == VERSION && is_still_open(path, live, rights));
     return allowed ? REAL(smbd_check_access_rights_fsp)(parent, file, privileged, rights) : ACCESS_DENIED;
 }
 

@@ -28,6 +28,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.iscsi.AllocatedFiles;
 import sfo.ops.server.GroupServers;
+import sfo.ops.share.smb.GuardedShares;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
@@ -155,10 +156,11 @@ public final class RestoreGuards implements Restores, AutoCloseable {
 
     private void repairModes(GroupDefinition group) throws HostException {
         List<Share> shares = SmbModules.withPreviousVersions(group, group.shares());
+        boolean adoptedSamba = GuardedShares.runsAdopted(servers, servers.server(group.name(), "smb"));
         for (Volume volume : group.volumes()) {
             Path root = mountPoints.apply(group.name(), volume.name());
             if (StateDirectory.isWritable(root)) {
-                VolumeModes modes = VolumeModes.of(root, volume.name(), shares);
+                VolumeModes modes = VolumeModes.of(root, volume.name(), shares, adoptedSamba);
                 try {
                     modes.close(group.targets().stream()
                             .flatMap(target -> target.luns().stream())

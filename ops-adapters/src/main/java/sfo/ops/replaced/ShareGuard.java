@@ -15,6 +15,7 @@ import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
 import sfo.ops.share.nfs.HiddenDirectories;
+import sfo.ops.share.smb.GuardedShares;
 import sfo.ops.share.smb.PersistentHandles;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
@@ -63,18 +64,22 @@ final class ShareGuard<R extends Resource> extends Guard<R> {
             inner.revert(resource, Facts.NOTHING, call);
         }
         if (resource instanceof SmbServer smb) {
-            openDirectories(smb.shares(), smb.mounts());
+            openDirectories(
+                    smb.shares(),
+                    smb.mounts(),
+                    GuardedShares.runsAdopted(servers, opened(resource).server()));
         } else if (resource instanceof NfsServer nfs) {
-            openDirectories(nfs.shares(), nfs.mounts());
+            openDirectories(nfs.shares(), nfs.mounts(), false);
         }
         inner.apply(resource, call);
         record(resource);
     }
 
-    private static void openDirectories(List<Share> shares, Map<String, String> mounts) throws HostException {
+    private static void openDirectories(List<Share> shares, Map<String, String> mounts, boolean adoptedSamba)
+            throws HostException {
         for (Map.Entry<String, String> mount : mounts.entrySet()) {
             try {
-                VolumeModes.of(Path.of(mount.getValue()), mount.getKey(), shares)
+                VolumeModes.of(Path.of(mount.getValue()), mount.getKey(), shares, adoptedSamba)
                         .open();
             } catch (IOException e) {
                 // Only log the error, because a full or read-only volume must still be served.

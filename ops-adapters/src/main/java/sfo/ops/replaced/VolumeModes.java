@@ -19,22 +19,27 @@ import sfo.protocol.model.SmbModules;
  * restore may have left them open. Follows no symbolic link.
  *
  * @param shares the shares on this volume, with their Previous Versions configured
+ * @param adoptedSamba whether an earlier release started the SMB server, whose sessions then lack {@link #SNAPSHOT_GROUP}
  */
-record VolumeModes(Path root, List<Share> shares) {
+record VolumeModes(Path root, List<Share> shares, boolean adoptedSamba) {
+    /** No account has this group. The library guard-shares gives it to Samba's sessions, which read Previous Versions. */
+    private static final int SNAPSHOT_GROUP = 69_998;
+
     private static final String LUNS = "luns";
     private static final int OWNER = 0700;
     private static final int GROUP_AND_OTHERS = 0077;
 
-    static VolumeModes of(Path root, String volume, List<Share> shares) {
+    static VolumeModes of(Path root, String volume, List<Share> shares, boolean adoptedSamba) {
         return new VolumeModes(
                 root,
-                shares.stream().filter(share -> share.volume().equals(volume)).toList());
+                shares.stream().filter(share -> share.volume().equals(volume)).toList(),
+                adoptedSamba);
     }
 
     /** @param luns the LUNs on this volume */
     void close(List<Lun> luns) throws IOException {
         close(root.resolve(".sfo"));
-        if (!sharesSnapshots()) {
+        if (!isShared(SnapshotVolume.FOLDER) && !showsVersions()) {
             close(root.resolve(SnapshotVolume.FOLDER));
         }
         if (!isShared(LUNS)) {
@@ -51,8 +56,19 @@ record VolumeModes(Path root, List<Share> shares) {
 
     /** Lets the shares' clients into the directories that {@link #close} has closed. They get no LUN file that way. */
     void open() throws HostException, IOException {
-        if (sharesSnapshots() && isClosed(root.resolve(SnapshotVolume.FOLDER))) {
-            change(root.resolve(SnapshotVolume.FOLDER), mode -> mode | 0055);
+        Path snapshots = root.resolve(SnapshotVolume.FOLDER);
+        if (Files.isDirectory(snapshots, LinkOption.NOFOLLOW_LINKS)) {
+            boolean forSamba = Files.getAttribute(snapshots, "unix:gid").equals(SNAPSHOT_GROUP);
+            if (isShared(SnapshotVolume.FOLDER) || (showsVersions() && adoptedSamba)) {
+                if (forSamba || isClosed(snapshots)) {
+                    change(snapshots, mode -> mode | 0055);
+                }
+            } else if (showsVersions()) {
+                if (!forSamba) {
+                    Files.setAttribute(snapshots, "unix:gid", SNAPSHOT_GROUP, LinkOption.NOFOLLOW_LINKS);
+                }
+                change(snapshots, mode -> 0750);
+            }
         }
         if (isShared(LUNS) && isClosed(root.resolve(LUNS))) {
             for (Path file : RunFiles.list(root.resolve(LUNS))) {
@@ -69,13 +85,11 @@ record VolumeModes(Path root, List<Share> shares) {
                 .anyMatch(share -> Path.of(share.directory()).normalize().startsWith(directory));
     }
 
-    /** Samba lists and reads Previous Versions as the client's user. */
-    private boolean sharesSnapshots() {
-        return isShared(SnapshotVolume.FOLDER)
-                || shares.stream()
-                        .anyMatch(share -> !share.options()
-                                .getOrDefault(SmbModules.PREVIOUS_VERSIONS, "no")
-                                .equalsIgnoreCase("no"));
+    private boolean showsVersions() {
+        return shares.stream()
+                .anyMatch(share -> !share.options()
+                        .getOrDefault(SmbModules.PREVIOUS_VERSIONS, "no")
+                        .equalsIgnoreCase("no"));
     }
 
     private static boolean isClosed(Path directory) throws IOException {

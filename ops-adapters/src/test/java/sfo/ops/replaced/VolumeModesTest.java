@@ -20,13 +20,15 @@ class VolumeModesTest extends Sandbox {
             new Lun(1, "tank", "luns/vm-1", 16L << 20, "5e71a1f1"),
             new Lun(2, "tank", "data/imported", 16L << 20, "5e71a1f2"));
 
+    private boolean adoptedSamba;
+
     @BeforeEach
     void createFiles() {
         sh("umask 22; mkdir .sfo luns .snapshots data; touch luns/vm-1 data/imported");
     }
 
     private String modesWith(Share... shares) throws Exception {
-        VolumeModes modes = VolumeModes.of(dir, "tank", List.of(shares));
+        VolumeModes modes = VolumeModes.of(dir, "tank", List.of(shares), adoptedSamba);
         modes.close(LUNS);
         modes.open();
         return sh("stat -c %n=%a .sfo luns luns/vm-1 data data/imported .snapshots | xargs");
@@ -51,7 +53,18 @@ class VolumeModesTest extends Sandbox {
         Share versions = Samples.guestShare("docs", 2, "data", Map.of(SmbModules.PREVIOUS_VERSIONS, "btrfs"));
 
         assertThat(modesWith(Samples.smb("images", 1, "luns/images"), versions))
-                .isEqualTo(".sfo=700 luns=755 luns/vm-1=600 data=755 data/imported=600 .snapshots=755");
+                .isEqualTo(".sfo=700 luns=755 luns/vm-1=600 data=755 data/imported=600 .snapshots=750");
+    }
+
+    @Test
+    void onlyASambaOfAnEarlierReleaseKeepsTheSnapshotsOpen() throws Exception {
+        Share versions = Samples.guestShare("docs", 2, "data", Map.of(SmbModules.PREVIOUS_VERSIONS, "btrfs"));
+        adoptedSamba = true;
+        assertThat(modesWith(versions)).endsWith(".snapshots=755");
+
+        adoptedSamba = false;
+        assertThat(modesWith(versions)).endsWith(".snapshots=750");
+        assertThat(modesWith(versions, Samples.smb("old", 3, ".snapshots"))).endsWith(".snapshots=755");
     }
 
     @Test

@@ -130,15 +130,20 @@ public final class GuardedShares {
         return !Files.exists(server.file(VOLUMES));
     }
 
+    /** Whether the server runs, and an earlier release started it. */
+    public static boolean runsAdopted(GroupServers servers, Server server) throws HostException {
+        return Files.exists(server.file(SmbServerAdapter.LOADED))
+                && isAdopted(server)
+                && !servers.processes(server).isEmpty();
+    }
+
     /**
      * Reports a running server that an earlier release started.
      *
      * @param members how many appliances can serve the group
      */
     public static Optional<Reason> finding(GroupServers servers, Server server, int members) throws HostException {
-        if (!Files.exists(server.file(SmbServerAdapter.LOADED))
-                || !isAdopted(server)
-                || servers.processes(server).isEmpty()) {
+        if (!runsAdopted(servers, server)) {
             return Optional.empty();
         }
         return Optional.of(ReasonCode.SHARE_EXPOSED.warns(

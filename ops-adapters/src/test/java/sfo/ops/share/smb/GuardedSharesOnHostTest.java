@@ -146,6 +146,7 @@ class GuardedSharesOnHostTest extends Sandbox {
                     .doesNotContain("NT_STATUS");
         }
         inVolume("mkdir -p .snapshots/%s; cp -a docs .snapshots/%<s; rm docs/folder/deleted".formatted(SNAPSHOT));
+        inVolume("chgrp 69998 .snapshots; chmod 750 .snapshots");
         assertThat(readable("s", USER, OLD, files)).containsExactly(files);
 
         for (String name : List.of("closed", "folder")) {
