@@ -31,6 +31,7 @@ final class DirectoryRights {
     private static final int SET_GROUP = 02000;
     private static final int OWNER = 0700;
     private static final int GROUP_READS = 040;
+    private static final int OTHERS = 07;
     private static final int OTHERS_READ = 04;
     private static final int O_PATH_CLOEXEC = 0x280000;
     /** Each level takes two descriptors. */
@@ -189,7 +190,8 @@ final class DirectoryRights {
             Files.setAttribute(entry, "unix:gid", gid, NOFOLLOW_LINKS);
         }
         // The group gets what the owner has. A program loses its set-ID bits, because others can now change it.
-        int mode = is.permissions() | (is.mode & OWNER) >> 3;
+        int mode =
+                (is.permissions() | (is.mode & OWNER) >> 3) & ((wanted.fileMask() & OTHERS_READ) == 0 ? ~OTHERS : ~0);
         if (is.isDirectory()) {
             hold(entry, is, held -> {
                 if ((mode | SET_GROUP) != is.permissions()) {

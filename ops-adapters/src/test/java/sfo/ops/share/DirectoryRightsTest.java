@@ -27,9 +27,11 @@ class DirectoryRightsTest {
     @TempDir
     Path volume;
 
-    private static DirectoryRights rights(String path) {
+    private boolean exported;
+
+    private DirectoryRights rights(String path) {
         Share share = new Share("s", Share.Protocol.SMB, "tank", path, false, false, List.of(), 1, Map.of());
-        return new DirectoryRights(new Permissions.Directory(share, "", "writers", 02770), 0, WRITERS);
+        return new DirectoryRights(new Permissions.Directory(share, "", "writers", 02770, exported), 0, WRITERS);
     }
 
     private Optional<Reason> apply(String path) throws HostException {
@@ -73,6 +75,20 @@ class DirectoryRightsTest {
         assertThat(permissions("s/private")).isEqualTo("1900 600");
         assertThat(permissions("s/of-others")).isEqualTo("1900 750");
         assertThat(permissions("s/of-others/file")).isEqualTo("1900 644");
+    }
+
+    @Test
+    void besideAnExportNothingIsOpenToOthers() throws Exception {
+        exported = true;
+        create("s/", FORMER, 02770);
+        create("s/folder/", FORMER, 02775);
+        create("s/folder/file", FORMER, 0664);
+
+        assertThat(apply("s")).isEmpty();
+        assertThat(apply("s")).as("they are not taken for closed").isEmpty();
+
+        assertThat(permissions("s/folder")).isEqualTo("1800 2770");
+        assertThat(permissions("s/folder/file")).isEqualTo("1800 660");
     }
 
     @Test

@@ -28,25 +28,39 @@ public final class Permissions {
     private static final int OPEN = 02777;
 
     /**
-     * Files are readable for others, because the share's directory keeps those out. A file that is not readable for
-     * others was therefore closed on purpose, and stays closed when the rights change.
+     * What the directory of a share with rights must look like.
+     *
+     * @param owner a user's name, or empty for root
+     * @param exported whether an NFS export overlaps it
      */
-    private static final Map<String, String> FOR_COLLEAGUES = Map.of(
-            "create mask", "0775",
-            "force create mode", "0664",
-            "directory mask", "0775",
-            "force directory mode", "0775",
-            // Otherwise only the owner of a program could run it.
-            "acl allow execute always", "yes");
-
-    /** What the directory of a share with rights must look like. The owner is a user's name, or empty for root. */
-    public record Directory(Share share, String owner, String group, int mode) {
+    public record Directory(Share share, String owner, String group, int mode, boolean exported) {
         public boolean isClosed() {
             return mode == CLOSED;
         }
 
         public boolean admitsOnlySamba() {
             return isClosed() && owner.isEmpty() && group.equals(OWN_ACCOUNT.name());
+        }
+
+        /**
+         * The mode bits that files in it may have. They are normally readable for others, whom the directory keeps out.
+         * That tells them from files that were closed on purpose, whatever group they had when they were saved. But an
+         * NFSv3 client can mount a folder without passing the directory.
+         */
+        public int fileMask() {
+            return exported && isClosed() ? 0770 : 0775;
+        }
+
+        private Map<String, String> sambaOptions() {
+            String mask = "0" + Integer.toOctalString(fileMask());
+            return Map.of(
+                    "force group", group,
+                    "create mask", mask,
+                    "force create mode", "0" + Integer.toOctalString(fileMask() & 0666),
+                    "directory mask", mask,
+                    "force directory mode", mask,
+                    // Otherwise only the owner of a program could run it.
+                    "acl allow execute always", "yes");
         }
     }
 
@@ -92,8 +106,7 @@ public final class Permissions {
         if (directory.isEmpty()) {
             return share;
         }
-        Map<String, String> options = new TreeMap<>(FOR_COLLEAGUES);
-        options.put("force group", directory.get().group());
+        Map<String, String> options = new TreeMap<>(directory.get().sambaOptions());
         options.putAll(share.options());
         options.keySet().removeAll(List.of(Rights.WRITE, Rights.READ));
         Rights rights = Rights.of(share);
@@ -153,11 +166,10 @@ public final class Permissions {
         Optional<String> unixGroup =
                 Optional.ofNullable(share.options().get("force group")).or(() -> firstGroup);
         String owner = writers.size() == 1 && writers.get(0).matches("(?!S-1-)\\w[\\w.-]*") ? writers.get(0) : "";
+        boolean overlapped = aboveExports.contains(share.place())
+                || share.placeAndParents().stream().anyMatch(exported::contains);
         // NFS clients have their own groups, so they could not enter a directory that is meant for everybody.
-        boolean open = rights.isUnrestricted()
-                && !share.options().containsKey(Rights.VALID_USERS)
-                && (aboveExports.contains(share.place())
-                        || share.placeAndParents().stream().anyMatch(exported::contains));
-        return new Directory(share, owner, unixGroup.orElse(OWN_ACCOUNT.name()), open ? OPEN : CLOSED);
+        boolean open = overlapped && rights.isUnrestricted() && !share.options().containsKey(Rights.VALID_USERS);
+        return new Directory(share, owner, unixGroup.orElse(OWN_ACCOUNT.name()), open ? OPEN : CLOSED, overlapped);
     }
 }

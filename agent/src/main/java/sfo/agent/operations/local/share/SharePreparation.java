@@ -127,7 +127,13 @@ final class SharePreparation {
 
     private static List<Object> outcome(Permissions.Directory directory) {
         Share share = directory.share();
-        return List.of(share.place(), Rights.of(share), directory.owner(), directory.group(), directory.mode());
+        return List.of(
+                share.place(),
+                Rights.of(share),
+                directory.owner(),
+                directory.group(),
+                directory.mode(),
+                directory.fileMask());
     }
 
     /** After a change that failed. */
