@@ -22,7 +22,7 @@ public enum ReasonCode {
             Weight.WARNS),
     AUTO_FAILOVER_UNAVAILABLE(
             Area.LIVENESS,
-            "No automatic failover can start, because the [tie-breaker](../operate/tiebreaker.md) is unavailable or the group does not use the [replica vote](../operate/replica-vote.md#requirements)",
+            "No automatic failover can start, because the [tie-breaker](../operate/tiebreaker.md) is unavailable or the group does not use the [replica vote](../operate/automatic-failover.md#the-replica-vote)",
             "Check the tie-breaker's server. Start every voter, and upgrade those that run 0.1.0",
             Weight.WARNS),
     TIEBREAKER_UNUSABLE(
@@ -169,7 +169,7 @@ public enum ReasonCode {
             Area.OWNERSHIP, "A witness sends no heartbeats", "Start its agent or repair the network", Weight.WARNS),
     WRITES_HELD(
             Area.OWNERSHIP,
-            "The active appliance has lost its replica, and no majority has [recorded that](../operate/replica-vote.md)",
+            "The active appliance has lost its replica, and no majority has [recorded that](../operate/automatic-failover.md#the-replica-vote)",
             "Start another voter. Use `sfo resume GROUP --override REASON` only if no other appliance can take over",
             Weight.BLOCKS),
     WRONG_APPLIANCE(
@@ -217,7 +217,7 @@ public enum ReasonCode {
     DISK_ERRORS(
             Area.STORAGE,
             "A disk of the active appliance has failed some reads or writes",
-            "Move the group, and [replace or test the disk](../operate/disk-errors.md)",
+            "Move the group, and [replace or test the disk](../operate/runbook.md#a-disk-has-failed)",
             Weight.WARNS),
     VOLUME_UNWRITABLE(
             Area.STORAGE,
