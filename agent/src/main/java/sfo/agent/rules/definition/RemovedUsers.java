@@ -129,7 +129,7 @@ public final class RemovedUsers {
                         "user",
                         user.name(),
                         "another name, because " + member + " may have the account of a removed user with this one."
-                                + " To use that account, run sfo user add with --uid " + user.uid());
+                                + " To use that account, add the user with --uid " + user.uid());
             }
         }
     }
@@ -139,6 +139,6 @@ public final class RemovedUsers {
                 "user",
                 removed.name(),
                 "another name, because a removed user had this one, and " + why
-                        + ". If this is the same person, run sfo user add with --uid " + removed.uid());
+                        + ". If this is the same person, add the user with --uid " + removed.uid());
     }
 }
