@@ -171,7 +171,7 @@ final class DirectoryRights {
                 try {
                     adopt(entry, shown, depth);
                 } catch (NoSuchFileException removedByAClient) {
-                    continue;
+                    // It needs no permissions any more.
                 }
             }
         }
