@@ -34,7 +34,7 @@ class ManualExamplesIT extends Scenario {
                 a,
                 "group create g1 --member a --member b --nic a=eth0 --nic b=eth0 --address 10.77.0.100/24 --gateway 10.77.0.254 -y");
         run(a, "cdp create g1/tank --size 100M");
-        run(a, "share create g1 docs --smb --write @staff");
+        run(a, "share create g1 docs --smb --write @office");
         cluster.awaitReady(a);
         a.sfo.awaitState("NORMAL");
         until(
