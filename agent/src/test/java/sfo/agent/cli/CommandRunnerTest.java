@@ -767,6 +767,7 @@ class CommandRunnerTest {
             Map.entry("group replace", "g1 a b --backing tank=/dev/vg0/tank"),
             Map.entry("group destroy", "g1"),
             Map.entry("alert set", "--mail-to ops@example.com"),
+            Map.entry("dashboard ca", ""),
             Map.entry("dashboard set", "--remote on"),
             Map.entry("check", "g1"),
             Map.entry("plan", "g1"),

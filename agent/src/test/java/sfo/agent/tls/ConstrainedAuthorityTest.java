@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
 
 /** What OpenSSL accepts under the CA certificate for browsers, if the holder of the CA's key signs it. */
 class ConstrainedAuthorityTest {
@@ -22,6 +23,7 @@ class ConstrainedAuthorityTest {
     private static final List<String> NAMES =
             List.of("10.77.0.11/32", "app", "app.example.com", "fd00:0:0:0:0:0:0:12/128", "b", "b.example.com");
 
+    @HostTest
     @ParameterizedTest
     @CsvSource({
         "10.77.0.11, app, : OK",
