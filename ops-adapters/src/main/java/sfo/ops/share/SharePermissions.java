@@ -102,18 +102,27 @@ public final class SharePermissions {
             }
             for (Share share : group.shares()) {
                 Path path = ShareDirectories.of(share, mounts);
-                if (share.placeAndParents().stream().noneMatch(anonymous::contains)
-                        && !share.isPerUser()
+                if (share.protocol() == Share.Protocol.NFS
+                        || share.isPerUser()
+                        || Rights.isOfDomain(share.options().getOrDefault("force group", ""))
+                        || permissions.around(share).isPresent()
+                        || !Files.isDirectory(path)) {
+                    continue;
+                }
+                DirectoryRights.Inode is = DirectoryRights.Inode.of(path.resolve("."));
+                String remedy = "run: sfo share set " + group.name() + " " + share.arguments()
+                        + " --write '*' (this admits no further user)";
+                if (is.gid() == Permissions.OWN_ACCOUNT.gid()) {
+                    // A config backup from before the rights was restored, or the share around this one was removed.
+                    found.add(ReasonCode.RIGHTS_NOT_APPLIED.warns(
+                            "share " + share.name() + " has no rights, so its users cannot use " + path, remedy));
+                } else if ((is.mode() & OTHERS_ENTER) != 0
                         && !SmbModules.hasWindowsAcls(share)
-                        && !Rights.isOfDomain(share.options().getOrDefault("force group", ""))
-                        && permissions.around(share).isEmpty()
-                        && Files.isDirectory(path)
-                        && ((int) Files.getAttribute(path, "unix:mode") & OTHERS_ENTER) != 0) {
+                        && share.placeAndParents().stream().noneMatch(anonymous::contains)) {
                     found.add(ReasonCode.ACCESS_OPEN.warns(
                             "every account on the appliance can read the files of share " + share.name() + " in "
                                     + path,
-                            "run: sfo share set " + group.name() + " " + share.arguments()
-                                    + " --write '*' (this admits no further user)"));
+                            remedy));
                 }
             }
         } catch (IOException e) {
