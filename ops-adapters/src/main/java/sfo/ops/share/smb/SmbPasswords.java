@@ -25,6 +25,9 @@ import sfo.protocol.plan.Resource.SmbServer;
 public final class SmbPasswords {
     private static final byte[] TDB_MAGIC = "TDB file\n".getBytes(StandardCharsets.US_ASCII);
 
+    /** Far above the numbers from Samba's counter, and those that it derives from Unix IDs. */
+    private static final long FIRST_RID = 100_000_000;
+
     private final Exec exec;
     private final GroupServers servers;
     private final SmbClients clients;
@@ -62,12 +65,12 @@ public final class SmbPasswords {
     }
 
     /**
-     * The last part of a new user's SID, derived from its Unix ID as Samba does for an import. Samba's own counter would
+     * The last part of a new user's SID, derived from its Unix ID. Samba's own counter would
      * reach the numbers that imported users have brought along, which Windows ACLs still name after their removal.
      */
     private String rid(String user, Call call) throws HostException {
         long uid = Long.parseLong(exec.need(call, "id", "--user", "--", user).strip());
-        return Long.toString(2 * uid + 1000);
+        return Long.toString(FIRST_RID + uid);
     }
 
     public void remove(String group, Path state, String user, Call call) throws HostException {
