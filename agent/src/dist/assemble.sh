@@ -21,11 +21,9 @@ install_program() {
     done
 }
 
-# The repository's layout is kept, so that the links between the pages work.
 install_manual() {
-    mkdir -p "$1/agent"
-    cp ../README.md target/sbom.cdx.json "$1"
-    cp -r docs monitoring "$1/agent"
+    src/dist/copy-manual.sh "$1"
+    cp target/sbom.cdx.json "$1"
     cp -r "$dist/licences" "$1"
 }
 

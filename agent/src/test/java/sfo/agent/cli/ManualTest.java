@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import sfo.agent.boot.Main;
 import sfo.agent.demo.Demo;
@@ -34,6 +36,7 @@ class ManualTest {
     private static final List<String> PRODUCT_MODULES = List.of("protocol", "config", "ops-adapters", "agent");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
     private static final Pattern LINK = Pattern.compile("\\]\\(([^):]+)\\)");
+    private static final Pattern FOR_DEVELOPERS = Pattern.compile("development/|adr/|architecture\\.md|ADR \\d");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
     private static final Pattern TYPED = Pattern.compile("(?m)^ *[a-z]?[#$] (?:agent/bin/)?(sfo .*)$");
     private static final Pattern REPOSITORY_PATH =
@@ -52,7 +55,8 @@ class ManualTest {
     void indexLinksEveryPageAndArchitectureLinksEveryDecision() throws IOException {
         assertThat(files(MANUAL, ".md")).isNotEmpty().allSatisfy(page -> {
             Path index = indexOf(page);
-            assertThat(all(LINK, prose(index)).stream().map(index::resolveSibling))
+            assertThat(all(LINK, prose(index)).stream()
+                            .map(link -> index.resolveSibling(link).normalize()))
                     .as("links in %s", index)
                     .contains(page);
         });
@@ -79,6 +83,24 @@ class ManualTest {
                 }
             }
         }
+    }
+
+    @Test
+    void installedManualIsCompleteWithoutThePagesForDevelopers(@TempDir Path installed)
+            throws IOException, InterruptedException {
+        Process copy = new ProcessBuilder("sh", "src/dist/copy-manual.sh", installed.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(copy.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(copy.waitFor()).as(output).isZero();
+
+        assertThat(files(installed, ".md")).hasSizeGreaterThan(40).allSatisfy(page -> {
+            assertThat(installed.relativize(page).toString()).doesNotContainPattern(FOR_DEVELOPERS);
+            assertThat(Files.readAllLines(page)).noneMatch(FOR_DEVELOPERS.asPredicate());
+            assertThat(all(LINK, prose(page)))
+                    .allSatisfy(link -> assertThat(page.resolveSibling(link.replaceFirst("#.*", "")))
+                            .exists());
+        });
     }
 
     @Test
@@ -207,6 +229,13 @@ class ManualTest {
     private static Path indexOf(Path page) {
         if (page.startsWith(MANUAL.resolve("adr"))) {
             return MANUAL.resolve("architecture.md");
+        }
+        Path developers = MANUAL.resolve("development/README.md");
+        if (page.equals(developers)) {
+            return ROOT.resolve(".github/CONTRIBUTING.md");
+        }
+        if (FOR_DEVELOPERS.matcher(page.toString()).find()) {
+            return developers;
         }
         Path index = MANUAL.resolve("README.md");
         return page.equals(index) ? README : index;
