@@ -27,6 +27,7 @@ import sfo.agent.demo.Demo;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
+import sfo.testing.HelpExamples;
 
 /** Checks the README, the manual and the systemd unit against the product. */
 class ManualTest {
@@ -69,6 +70,24 @@ class ManualTest {
             typed.addAll(typed(Files.readString(page)));
         }
         assertThat(typed).hasSizeGreaterThan(10).allSatisfy(ManualTest::assertAccepted);
+    }
+
+    /** {@code HelpExamplesIT} also runs the examples that need no real host. */
+    @Test
+    void examplesInTheHelpAreParsed() {
+        assertThat(HelpExamples.all()).hasSizeGreaterThan(100).allSatisfy(example -> {
+            List<String> arguments = HelpExamples.arguments(example);
+            CommandLine command = switch (arguments.get(0)) {
+                case "agent" -> new CommandLine(Main.class);
+                case "demo" -> new CommandLine(Demo.class);
+                default -> CommandRunner.tree(80, verb -> {});
+            };
+            int first = arguments.get(0).matches("agent|demo") ? 1 : 0;
+            assertThatCode(() ->
+                            command.parseArgs(arguments.stream().skip(first).toArray(String[]::new)))
+                    .as(example)
+                    .doesNotThrowAnyException();
+        });
     }
 
     @Test

@@ -39,7 +39,7 @@ import sfo.protocol.model.Names;
             "",
             "Examples:",
             "  sfo failover g1",
-            "  sfo plan g1, and then: sfo failover g1 --plan 3f9a0c12d4e5 --reason \"a lost its power supply\"",
+            "  sfo failover g1 --plan 3f9a0c12d4e5 --reason \"a lost its power supply\"",
             "  sfo failover --all --from a",
             "  sfo failover g1 -m 02:77:00:00:01:00"
         })

@@ -73,7 +73,7 @@ final class GroupForm {
             description = "Enable an isolation lease of 2 to 120 seconds. Default: no lease. The active appliance's"
                     + " failover interface passes traffic only if a majority of the voters has renewed the lease within"
                     + " this time, and a failover waits for the lease to expire. Warning: with two members and no"
-                    + " witness, service pauses while the standby is unreachable.")
+                    + " witness or tie-breaker, service pauses while the standby is unreachable.")
     @Nullable
     Integer lease;
 

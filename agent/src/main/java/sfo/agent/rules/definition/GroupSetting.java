@@ -59,7 +59,7 @@ public enum GroupSetting {
             "nfs3-locks",
             SettingType.Choice.ON_OFF,
             "on",
-            "Serve or refuse the locks of NFSv3 clients. This is off in groups that an earlier release created. A change restarts the NFS server.",
+            "Serve or refuse the locks of NFSv3 clients. This is off in groups that were created with 0.2.0 or earlier. A change restarts the NFS server.",
             group -> group.serverSettings().nfs3Locks() ? "on" : "off",
             (group, value, now) ->
                     group.withServerSettings(group.serverSettings().withNfs3Locks(value.equals("on")))),
