@@ -52,7 +52,7 @@ bool chdir_current_service(struct connection *connection) {
     return REAL(chdir_current_service)(connection) && getcwd(root, sizeof root);
 }
 
-/* The group of .snapshots, as in VolumeModes.java. No account has it, so only Samba's sessions can enter that directory. */
+/* The group of .snapshots, as in SnapshotVolume.java. No account has it, so only Samba's sessions can enter that directory. */
 enum { SNAPSHOT_GROUP = 69998 };
 
 /* Samba calls this whenever it assumes a user's identity. */

@@ -262,6 +262,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         if (!c.equals(holdings.put(c.group(), c))) {
             backUp(known);
             describeHost();
+            c.definition().ifPresent(this::repairModes);
         }
         services.tell(new Services.Serving(c.group(), c.definition()));
         // Fetch the group's state even on a standby, which owns no resources. A standby still needs the group's
@@ -269,6 +270,20 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         CompletableFuture<GroupViews.Known> shown = new CompletableFuture<>();
         var unused = shown.thenAccept(view -> self.tell(new Changed(c.group(), view.state())));
         member(c.group()).tell(new GroupMember.Show(shown));
+    }
+
+    private void repairModes(GroupDefinition group) {
+        var unused = around.runner()
+                .waiting(() -> {
+                    around.host().repairModes(group);
+                    return group;
+                })
+                .exceptionally(error -> {
+                    context.getSystem()
+                            .log()
+                            .warn("failed to close the LUNs and snapshots of group {}", group.name(), error);
+                    return group;
+                });
     }
 
     private void updateHost(Known known, Changed changed) {

@@ -18,6 +18,7 @@ import sfo.it.cluster.client.StockClients;
 import sfo.it.scenario.AccessTable.Person;
 import sfo.it.scenario.AccessTable.Place;
 import sfo.it.scenario.AccessTable.Way;
+import sfo.protocol.model.Engine;
 import sfo.testing.LongTest;
 
 /** Who can read and who can write, by every way in, with default options and real clients. */
@@ -63,6 +64,20 @@ class AccessIT extends Scenario {
     @Test
     void onlyTheRightPeopleGetInBeforeAndAfterAFailoverAndARestore() {
         serve(realServers().volume("--size 256M --fs btrfs").beforeStart(HostFiles::separateEtc));
+        checkEveryWayIn();
+    }
+
+    @Test
+    void theSameOnDrbdWithATiebreaker() {
+        serve(ownKernels()
+                .engine(Engine.DRBD)
+                .withTiebreaker()
+                .group("--lease 5")
+                .volume("--size 256M --fs btrfs"));
+        checkEveryWayIn();
+    }
+
+    private void checkEveryWayIn() {
         addUser("ann", "--group sales --group founders");
         addUser("bob", "--group sales");
         addUser("rex", "--group sales --group founders");
@@ -119,6 +134,29 @@ class AccessIT extends Scenario {
             endGrace();
             table.check(softly, "after the restore", b, ways);
         }
+    }
+
+    @Test
+    void aRestoreThatASurvivorFinishesKeepsTheCurrentRights() {
+        serve(withStepFaults().volume("--size 256M --fs btrfs"));
+        addUser("fred", "--group founders");
+        addUser("ann", "--group sales");
+        a.sfo.must("share create demo sales --smb --write @founders");
+        a.sh("install -m 664 -g founders /etc/hosts " + TANK + "/sales/report");
+        a.sfo.must("snapshot create demo/tank monday");
+        assertThat(a.succeeds("runuser -u fred -- ls " + TANK + "/.snapshots")).isFalse();
+        a.sfo.must("share set demo sales --write @sales");
+        cluster.awaitReady(a);
+
+        a.failStep("restore-copy", "after hang-ms 600000");
+        var unused = a.sfo.begin("snapshot restore demo/tank monday -y");
+        until("the data is copied", () -> !a.hasStepFault("restore-copy"));
+        cluster.failOverTo(b);
+        until("the restore has ended", () -> b.succeeds("test ! -e " + TANK + "/.sfo/snapshot-restore.json"));
+
+        assertThat(b.sh("cd " + TANK + "; stat -c '%n %G %a' sales sales/report")
+                        .lines())
+                .containsExactly("sales sales 2770", "sales/report sales 664");
     }
 
     @Test

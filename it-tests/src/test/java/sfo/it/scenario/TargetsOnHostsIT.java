@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Wait;
 import sfo.protocol.model.IscsiTarget;
 import sfo.testing.LongTest;
 
@@ -52,9 +53,10 @@ class TargetsOnHostsIT extends Scenario {
             node.stopAgent();
             node.sh("chmod go+rX " + files);
             node.start();
-            until(
+            Wait.until(
                     node.name() + " closes " + files,
-                    () -> node.sh("find " + files + " -maxdepth 0 -perm /077").isEmpty());
+                    () -> node.sh("find " + files + " -maxdepth 0 -perm /077"),
+                    String::isEmpty);
         }
     }
 

@@ -203,6 +203,9 @@ public interface Host {
         return List.of();
     }
 
+    /** Closes the LUNs, snapshots and records on the group's mounted volumes to local accounts. */
+    default void repairModes(GroupDefinition group) throws HostException {}
+
     default DirectoryContents contents(String group, Share share) {
         return MissingDirectories.contents(mountPoint(group, share.volume()).resolve(share.directory()));
     }

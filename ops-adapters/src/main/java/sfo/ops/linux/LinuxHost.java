@@ -102,6 +102,7 @@ import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
+import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.StorageView;
@@ -260,6 +261,11 @@ public final class LinuxHost implements Host, AutoCloseable {
                     @Override
                     public List<String> initiators(String group, Path lun, Call call) throws HostException {
                         return new Initiators(servers).of(group, lun, call);
+                    }
+
+                    @Override
+                    public List<Reason> setRights(SnapshotRestore request, Call call) throws HostException {
+                        return permissions(request.group()).apply(request.rights(), call);
                     }
                 }),
                 settings.data().resolve("restoring"),
@@ -501,7 +507,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     public List<Reason> probeServers(GroupDefinition group, Call call) throws HostException {
         List<Reason> found = new ArrayList<>(new ServerFindings(servers).of(group, mounts(group)));
         found.addAll(UnwritableShares.of(group.shares(), mounts(group)));
-        found.addAll(permissions(group).findings(call));
+        found.addAll(permissions(group.name()).findings(group, call));
         found.addAll(ReservationFindings.of(group, this::mountPoint, call));
         found.addAll(new NfsGrace(servers, group.name()).expected());
         found.addAll(NfsFindings.ofAccess(servers, group.name()));
@@ -586,18 +592,23 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public void checkPermissions(GroupDefinition group, List<Permissions.Directory> directories) throws HostException {
         for (Permissions.Directory directory : directories) {
-            permissions(group).requireSettable(directory);
+            permissions(group.name()).requireSettable(directory);
         }
     }
 
     @Override
     public List<Reason> setPermissions(GroupDefinition group, List<Permissions.Directory> directories, Call call)
             throws HostException {
-        return permissions(group).apply(directories, call);
+        return permissions(group.name()).apply(directories, call);
     }
 
-    private SharePermissions permissions(GroupDefinition group) {
-        return new SharePermissions(group, mounts(group), new Accounts(exec));
+    @Override
+    public void repairModes(GroupDefinition group) throws HostException {
+        restores.repairModes(group);
+    }
+
+    private SharePermissions permissions(String group) {
+        return new SharePermissions(group, volume -> mountPoint(group, volume), new Accounts(exec));
     }
 
     @Override

@@ -121,7 +121,7 @@ public final class RestoreGuards implements Restores, AutoCloseable {
     /**
      * Returns the findings in {@code offline}, plus findings about replaced LUN files and share directories. If a LUN's
      * original file is still kept, the LUN is reported as replaced instead of offline. Also repairs the
-     * {@link VolumeModes}, which only a caller with the whole definition can decide.
+     * {@link VolumeModes}, which a restore may have changed.
      */
     public List<Reason> report(GroupDefinition group, List<Reason> offline) throws HostException {
         try {
@@ -154,7 +154,8 @@ public final class RestoreGuards implements Restores, AutoCloseable {
         }
     }
 
-    private void repairModes(GroupDefinition group) throws HostException {
+    /** See {@link sfo.ops.api.Host#repairModes}. */
+    public void repairModes(GroupDefinition group) throws HostException {
         List<Share> shares = SmbModules.withPreviousVersions(group, group.shares());
         boolean adoptedSamba = GuardedShares.runsAdopted(servers, servers.server(group.name(), "smb"));
         for (Volume volume : group.volumes()) {

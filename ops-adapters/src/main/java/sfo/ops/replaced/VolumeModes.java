@@ -19,13 +19,9 @@ import sfo.protocol.model.SmbModules;
  * restore may have left them open. Follows no symbolic link.
  *
  * @param shares the shares on this volume, with their Previous Versions configured
- * @param adoptedSamba whether an earlier release started the SMB server, whose sessions then lack {@link #SNAPSHOT_GROUP}
+ * @param adoptedSamba whether an earlier release started the SMB server, whose sessions then lack {@link SnapshotVolume#FOLDER_GROUP}
  */
 record VolumeModes(Path root, List<Share> shares, boolean adoptedSamba) {
-    /** No account has this group. The library guard-shares gives it to Samba's sessions, which read Previous Versions. */
-    private static final int SNAPSHOT_GROUP = 69_998;
-
-    private static final String LUNS = "luns";
     private static final int OWNER = 0700;
     private static final int GROUP_AND_OTHERS = 0077;
 
@@ -38,15 +34,15 @@ record VolumeModes(Path root, List<Share> shares, boolean adoptedSamba) {
 
     /** @param luns the LUNs on this volume */
     void close(List<Lun> luns) throws IOException {
-        close(root.resolve(".sfo"));
+        close(root.resolve(Share.RECORDS));
         if (!isShared(SnapshotVolume.FOLDER) && !showsVersions()) {
             close(root.resolve(SnapshotVolume.FOLDER));
         }
-        if (!isShared(LUNS)) {
-            close(root.resolve(LUNS));
+        if (!isShared(Share.LUNS)) {
+            close(root.resolve(Share.LUNS));
         }
         for (Lun lun : luns) {
-            if (!isShared(LUNS) || !Path.of(lun.path()).normalize().startsWith(LUNS)) {
+            if (!isShared(Share.LUNS) || !Path.of(lun.path()).normalize().startsWith(Share.LUNS)) {
                 LunFile file = LunFile.of(root, lun.path());
                 close(file.path());
                 close(file.restored());
@@ -58,25 +54,25 @@ record VolumeModes(Path root, List<Share> shares, boolean adoptedSamba) {
     void open() throws HostException, IOException {
         Path snapshots = root.resolve(SnapshotVolume.FOLDER);
         if (Files.isDirectory(snapshots, LinkOption.NOFOLLOW_LINKS)) {
-            boolean forSamba = Files.getAttribute(snapshots, "unix:gid").equals(SNAPSHOT_GROUP);
+            boolean forSamba = Files.getAttribute(snapshots, "unix:gid").equals(SnapshotVolume.FOLDER_GROUP);
             if (isShared(SnapshotVolume.FOLDER) || (showsVersions() && adoptedSamba)) {
                 if (forSamba || isClosed(snapshots)) {
                     change(snapshots, mode -> mode | 0055);
                 }
             } else if (showsVersions()) {
                 if (!forSamba) {
-                    Files.setAttribute(snapshots, "unix:gid", SNAPSHOT_GROUP, LinkOption.NOFOLLOW_LINKS);
+                    Files.setAttribute(snapshots, "unix:gid", SnapshotVolume.FOLDER_GROUP, LinkOption.NOFOLLOW_LINKS);
                 }
                 change(snapshots, mode -> 0750);
             }
         }
-        if (isShared(LUNS) && isClosed(root.resolve(LUNS))) {
-            for (Path file : RunFiles.list(root.resolve(LUNS))) {
+        if (isShared(Share.LUNS) && isClosed(root.resolve(Share.LUNS))) {
+            for (Path file : RunFiles.list(root.resolve(Share.LUNS))) {
                 if (Files.isRegularFile(file)) {
                     close(file);
                 }
             }
-            change(root.resolve(LUNS), mode -> mode | 0055);
+            change(root.resolve(Share.LUNS), mode -> mode | 0055);
         }
     }
 

@@ -6,13 +6,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
@@ -24,16 +23,15 @@ import sfo.protocol.model.SmbModules;
 
 /** Checks and sets the permissions of the directories of a group that is served here. */
 public final class SharePermissions {
-    private static final int SHOWN = 20;
     private static final int OTHERS_ENTER = 01;
 
-    private final GroupDefinition group;
-    private final Map<String, String> mounts;
+    private final String group;
+    private final Function<String, Path> mountPoints;
     private final Accounts accounts;
 
-    public SharePermissions(GroupDefinition group, Map<String, String> mounts, Accounts accounts) {
+    public SharePermissions(String group, Function<String, Path> mountPoints, Accounts accounts) {
         this.group = group;
-        this.mounts = mounts;
+        this.mountPoints = mountPoints;
         this.accounts = accounts;
     }
 
@@ -77,19 +75,19 @@ public final class SharePermissions {
     }
 
     /** The directories that differ from their rights, and those that need a password over SMB but not on the appliance. */
-    public List<Reason> findings(Call call) throws HostException {
-        Permissions permissions = new Permissions(group);
+    public List<Reason> findings(GroupDefinition definition, Call call) throws HostException {
+        Permissions permissions = new Permissions(definition);
         List<Permissions.Directory> directories = permissions.directories();
         Map<String, Long> ids = ids(directories, call);
         // A guest share or an export of the same files is reported as an exposure instead.
-        Set<String> anonymous = group.shares().stream()
+        Set<String> anonymous = definition.shares().stream()
                 .filter(share -> share.guest() || share.protocol() == Share.Protocol.NFS)
                 .map(Share::place)
                 .collect(Collectors.toSet());
         List<Reason> found = new ArrayList<>();
         try {
             for (Permissions.Directory directory : directories) {
-                Path path = ShareDirectories.of(directory.share(), mounts);
+                Path path = path(directory.share());
                 if (Files.isDirectory(path)
                         && !SmbModules.hasWindowsAcls(directory.share())
                         && isKnown(directory, ids)
@@ -100,8 +98,8 @@ public final class SharePermissions {
                             "run: " + repeatRights(directory.share())));
                 }
             }
-            for (Share share : group.shares()) {
-                Path path = ShareDirectories.of(share, mounts);
+            for (Share share : definition.shares()) {
+                Path path = path(share);
                 if (share.protocol() == Share.Protocol.NFS
                         || share.isPerUser()
                         || Rights.isOfDomain(share.options().getOrDefault("force group", ""))
@@ -110,7 +108,7 @@ public final class SharePermissions {
                     continue;
                 }
                 DirectoryRights.Inode is = DirectoryRights.Inode.of(path.resolve("."));
-                String remedy = "run: sfo share set " + group.name() + " " + share.arguments()
+                String remedy = "run: sfo share set " + group + " " + share.arguments()
                         + " --write '*' (this admits no further user)";
                 if (is.gid() == Permissions.OWN_ACCOUNT.gid()) {
                     // A config backup from before the rights was restored, or the share around this one was removed.
@@ -128,7 +126,7 @@ public final class SharePermissions {
         } catch (IOException e) {
             throw new HostException("cannot inspect the directories of the shares: " + e, e);
         }
-        return found.stream().limit(SHOWN).toList();
+        return Reason.abridged(found);
     }
 
     private String repeatRights(Share share) {
@@ -136,11 +134,15 @@ public final class SharePermissions {
         String option = rights.write().isEmpty()
                 ? " --read " + ShellWord.of(String.join(",", rights.read()))
                 : " --write " + ShellWord.of(String.join(",", rights.write()));
-        return "sfo share set " + group.name() + " " + share.arguments() + option;
+        return "sfo share set " + group + " " + share.arguments() + option;
     }
 
     private Path mount(Share share) {
-        return Path.of(Objects.requireNonNull(mounts.get(share.volume())));
+        return mountPoints.apply(share.volume());
+    }
+
+    private Path path(Share share) {
+        return mount(share).resolve(share.directory());
     }
 
     private Map<String, Long> ids(List<Permissions.Directory> directories, Call call) throws HostException {

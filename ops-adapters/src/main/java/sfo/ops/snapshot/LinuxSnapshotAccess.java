@@ -28,6 +28,8 @@ import sfo.ops.volume.fs.SnapshotMounts;
 import sfo.ops.volume.fs.SubvolumeTree;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.snapshot.Snapshots;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.model.Reason;
 
 /** Accesses btrfs snapshots, ZFS snapshots and snapshot images on a Linux host. */
 public final class LinuxSnapshotAccess implements SnapshotAccess {
@@ -44,6 +46,11 @@ public final class LinuxSnapshotAccess implements SnapshotAccess {
 
         /** See {@link SnapshotAccess#initiators}. */
         default List<String> initiators(String group, Path lun, Call call) throws HostException {
+            return List.of();
+        }
+
+        /** See {@link SnapshotAccess#setRights}. */
+        default List<Reason> setRights(SnapshotRestore request, Call call) throws HostException {
             return List.of();
         }
     }
@@ -160,6 +167,11 @@ public final class LinuxSnapshotAccess implements SnapshotAccess {
     @Override
     public List<String> initiators(String group, Path lun, Call call) throws HostException {
         return servers.initiators(group, lun, call);
+    }
+
+    @Override
+    public List<Reason> setRights(SnapshotRestore request, Call call) throws HostException {
+        return servers.setRights(request, call);
     }
 
     @Override

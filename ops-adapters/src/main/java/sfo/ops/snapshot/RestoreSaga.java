@@ -26,6 +26,7 @@ import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.SnapshotName;
 import sfo.protocol.plan.Phase;
 
@@ -106,6 +107,7 @@ record RestoreSaga(
 
     Answer finish(RestoreState from) {
         RestoreState state = from;
+        List<Reason> closed = List.of();
         try {
             flush();
             while (!state.hasEnded()) {
@@ -115,6 +117,11 @@ record RestoreSaga(
                                 .find(Path.of(state.request().to()))
                                 .exists()) {
                     next = next.withAbsentDestination();
+                }
+                if (next.stage() == RestoreState.Stage.DONE) {
+                    // The shares are still offline, and a survivor would repeat the step.
+                    closed = catalog.access().setRights(state.request(), call);
+                    flush();
                 }
                 store(next);
                 if (next.stage() == state.stage()) {
@@ -131,7 +138,7 @@ record RestoreSaga(
                     state.request().by().user(),
                     state.stage(),
                     state.error());
-            Answer outcome = answer(state);
+            Answer outcome = answer(state).besides(closed);
             try {
                 serveAgain(state);
                 catalog.removeFetched(cancellation, call);

@@ -11,6 +11,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Hints;
 import sfo.ops.volume.snapshot.Snapshots;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.model.Reason;
 
 /**
  * The snapshot operations that differ between a real host and an embedded one. In all methods, {@code root} is the
@@ -57,6 +59,11 @@ public interface SnapshotAccess {
 
     /** The initiators that are logged in to the target which serves this file. */
     default List<String> initiators(String group, Path lun, Call call) throws HostException {
+        return List.of();
+    }
+
+    /** Gives the restored files the request's rights. Returns a warning for what stays closed. */
+    default List<Reason> setRights(SnapshotRestore request, Call call) throws HostException {
         return List.of();
     }
 

@@ -37,7 +37,7 @@ class SharePermissionsTest extends Sandbox {
         Share share = new Share("s", Share.Protocol.SMB, "tank", "s", false, false, List.of(), 1, options);
 
         List<Reason> found =
-                new SharePermissions(group(share), Map.of("tank", dir.toString()), new Accounts(EXEC)).findings(call());
+                new SharePermissions("g1", volume -> dir, new Accounts(EXEC)).findings(group(share), call());
 
         assertThat(String.join(" ", found.stream().map(Reason::code).toList())).isEqualTo(code);
     }

@@ -138,7 +138,10 @@ abstract class RestoreContract extends Sandbox {
                 acceptLoss,
                 uncheckedMembers,
                 Claim.NONE,
-                new Requests.Operator(0, "root", ""));
+                new Requests.Operator(0, "root", ""),
+                false,
+                Optional.empty(),
+                List.of());
     }
 
     Answer attempt(SnapshotRestore request) throws HostException {

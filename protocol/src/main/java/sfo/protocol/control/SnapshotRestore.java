@@ -1,9 +1,13 @@
 package sfo.protocol.control;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Permissions;
 
 /**
  * A request to restore from a snapshot. The request is stored on the volume. Paths begin with a slash, which is the
@@ -18,6 +22,7 @@ import sfo.protocol.model.Claim;
  * @param uncheckedMembers true if a member did not answer, so it might be running a release that ignores the restore
  * @param ignoreInitiators whether to replace a LUN although initiators are logged in
  * @param source what the operator named, if the snapshot stands for files that were fetched from another host
+ * @param rights the directories that get their shares' current permissions, in place of those of the snapshot's time
  */
 public record SnapshotRestore(
         String group,
@@ -34,40 +39,10 @@ public record SnapshotRestore(
         Claim claim,
         Requests.Operator by,
         boolean ignoreInitiators,
-        Optional<String> source) {
-    /** The constructor of version 0.3.0, kept for compatibility. */
-    public SnapshotRestore(
-            String group,
-            String volume,
-            String snapshot,
-            String path,
-            String to,
-            Map<String, String> resources,
-            Map<String, Long> lunBytes,
-            List<String> skipped,
-            List<String> units,
-            boolean acceptLoss,
-            boolean uncheckedMembers,
-            Claim claim,
-            Requests.Operator by) {
-        this(
-                group,
-                volume,
-                snapshot,
-                path,
-                to,
-                resources,
-                lunBytes,
-                skipped,
-                units,
-                acceptLoss,
-                uncheckedMembers,
-                claim,
-                by,
-                false,
-                Optional.empty());
-    }
+        Optional<String> source,
 
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<Permissions.Directory> rights) {
     /** The same request, for the files that are fetched under this name. */
     public SnapshotRestore fetching(String id, String from) {
         return new SnapshotRestore(
@@ -85,7 +60,8 @@ public record SnapshotRestore(
                 claim,
                 by,
                 ignoreInitiators,
-                Optional.of(from));
+                Optional.of(from),
+                rights);
     }
 
     /** The first of the paths that a restore writes and deletes, from the volume's root and without the leading slash. */

@@ -1,5 +1,6 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -34,6 +35,7 @@ public final class Permissions {
      * @param exported whether an NFS export overlaps it
      */
     public record Directory(Share share, String owner, String group, int mode, boolean exported) {
+        @JsonIgnore
         public boolean isClosed() {
             return mode == CLOSED;
         }
@@ -134,6 +136,15 @@ public final class Permissions {
         return group.shares().stream()
                 .flatMap(share ->
                         around(share).filter(directory -> directory.share().equals(share)).stream())
+                .toList();
+    }
+
+    /** Those of the {@link #directories} that contain this path, or are in it. The path begins with a slash. */
+    public List<Directory> overlapping(String volume, String path) {
+        String place = (volume + path + "/").replace("//", "/");
+        return directories().stream()
+                .filter(directory -> place.startsWith(directory.share().place())
+                        || directory.share().place().startsWith(place))
                 .toList();
     }
 

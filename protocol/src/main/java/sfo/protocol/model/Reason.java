@@ -1,6 +1,8 @@
 package sfo.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -62,5 +64,20 @@ public record Reason(
         LOSSY,
         /** The operation proceeds with a warning. */
         WARNS
+    }
+
+    /** The first 20 of similar warnings, and one that counts the others. A group can have thousands of shares. */
+    public static List<Reason> abridged(List<Reason> similar) {
+        int shown = 20;
+        if (similar.size() <= shown) {
+            return similar;
+        }
+        List<Reason> first = new ArrayList<>(similar.subList(0, shown));
+        first.add(new Reason(
+                similar.get(shown).code(),
+                Weight.WARNS,
+                "there are " + (similar.size() - shown) + " more such warnings",
+                "they are shown once those above are corrected"));
+        return first;
     }
 }

@@ -19,9 +19,6 @@ import sfo.protocol.model.SmbModules;
 
 /** Finds the shares and targets that admit more than a new one would, although nobody has asked for that. */
 public final class OpenAccess {
-    /** Of each kind of finding. A group can have thousands of shares. */
-    private static final int SHOWN = 20;
-
     private OpenAccess() {}
 
     public static List<Reason> of(GroupDefinition group) {
@@ -69,21 +66,9 @@ public final class OpenAccess {
                         forTarget(group)));
             }
         }
-        return List.of(open, insecure, versions, closed).stream()
-                .flatMap(OpenAccess::abridged)
+        return Stream.of(open, insecure, versions, closed)
+                .flatMap(kind -> Reason.abridged(kind).stream())
                 .toList();
-    }
-
-    private static Stream<Reason> abridged(List<Reason> kind) {
-        return kind.size() <= SHOWN
-                ? kind.stream()
-                : Stream.concat(
-                        kind.stream().limit(SHOWN),
-                        Stream.of(new Reason(
-                                kind.get(0).code(),
-                                Reason.Weight.WARNS,
-                                "the same holds for " + (kind.size() - SHOWN) + " more shares or targets",
-                                "they are named once those above are corrected")));
     }
 
     private static Reason everyone(String name, String set, String options) {

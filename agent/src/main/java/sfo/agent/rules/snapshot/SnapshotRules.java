@@ -25,6 +25,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResourceNames;
@@ -185,7 +186,8 @@ public final class SnapshotRules {
                 claim,
                 by,
                 typed.ignoreInitiators(),
-                Optional.empty());
+                Optional.empty(),
+                new Permissions(group).overlapping(volume, to));
     }
 
     private static String lunPath(String lun, Map<String, String> resources) {

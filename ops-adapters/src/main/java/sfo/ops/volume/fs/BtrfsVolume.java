@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -61,10 +62,16 @@ public final class BtrfsVolume implements SnapshotVolume {
     @Override
     public void take(String name, Call call) throws HostException {
         Path made = path(name);
+        Path folder = root.resolve(FOLDER);
         try {
-            Files.createDirectories(root.resolve(FOLDER));
+            if (!Files.isDirectory(folder)) {
+                // A snapshot keeps the permissions of its time, so local accounts must not reach it.
+                Files.createDirectory(
+                        folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-x---")));
+                Files.setAttribute(folder, "unix:gid", FOLDER_GROUP);
+            }
         } catch (IOException e) {
-            throw new HostException("cannot create " + root.resolve(FOLDER) + ": " + e.getMessage(), e);
+            throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
         }
         new SubvolumeTree(exec, root).snapshot(made, call);
         // Make the snapshot durable.

@@ -14,6 +14,9 @@ public interface SnapshotVolume extends Snapshots {
     /** The snapshot directory at a volume's root, for file systems without a place of their own for snapshots. */
     String FOLDER = ".snapshots";
 
+    /** The group of {@link #FOLDER}. No account has it; guard-shares.c gives it to Samba's sessions, for Previous Versions. */
+    int FOLDER_GROUP = 69_998;
+
     /** The directory with a snapshot's files; empty if they are not accessible. */
     Optional<Path> folder(String name);
 

@@ -41,7 +41,6 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
-import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
@@ -341,12 +340,9 @@ public final class LocalSnapshots implements SnapshotOperations {
             if (!against.isEmpty()) {
                 return refused(against);
             }
-            Answer answer = found.isEmpty()
+            return found.isEmpty()
                     ? restoreFromCopy(request, arguments.from().orElseThrow(), arguments.snapshot(), dryRun, progress)
                     : restoreFromSnapshot(request, found.get(), definition, surveys, dryRun, progress);
-            return dryRun || answer.exit() != ExitCode.DONE
-                    ? answer
-                    : answer.besides(withCurrentRights(definition, request));
         });
     }
 
@@ -371,17 +367,6 @@ public final class LocalSnapshots implements SnapshotOperations {
         return dryRun
                 ? Answer.done("Dry run. No changes were made.", host().preview(request))
                 : host().restore(request, progress);
-    }
-
-    /** Restored files have the permissions of their time, and the shares may have had other rights then. */
-    private List<Reason> withCurrentRights(GroupDefinition group, SnapshotRestore request) throws HostException {
-        String place = (request.volume() + request.to() + "/").replace("//", "/");
-        List<Permissions.Directory> directories = new Permissions(group)
-                .directories().stream()
-                        .filter(directory -> place.startsWith(directory.share().place())
-                                || directory.share().place().startsWith(place))
-                        .toList();
-        return part.host().setPermissions(group, directories, Call.within(Duration.ofMinutes(10)));
     }
 
     @Override
