@@ -72,7 +72,7 @@ static void apply_acl(int fd, struct stat64 *file) {
     file->st_mode = (file->st_mode & ~(S_IRWXG | S_IRWXO)) | (deciding ? rights : rights & file->st_mode);
 }
 
-/* Hidden directories. HiddenDirectories.java has the same names. */
+/* Hidden directories. Share.VOLUMES_OWN has the same names. */
 
 static bool is_volume_root(int directory) {
     struct stat own, other;

@@ -14,7 +14,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
-import sfo.ops.share.smb.SmbConf;
 import sfo.ops.share.smb.SmbPasswords;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
@@ -113,7 +112,7 @@ final class StockClients {
      */
     private boolean isRefusal(Share share, String said) {
         return DENIED.matcher(said).find()
-                || (SmbConf.isPerUser(share.name(), share.path()) && said.contains("NT_STATUS_BAD_NETWORK_NAME"))
+                || (share.isPerUser() && said.contains("NT_STATUS_BAD_NETWORK_NAME"))
                 || (group.domain().isPresent() && said.contains("NT_STATUS_NO_SUCH_"));
     }
 

@@ -43,8 +43,12 @@ public record Rights(List<String> write, List<String> read) {
 
     /** The entries of a Samba option that lists accounts, without their quotes. */
     public static List<String> listed(Share share, String option) {
+        return entries(share.options().getOrDefault(option, ""));
+    }
+
+    public static List<String> entries(String sambaList) {
         return SAMBA_ENTRY
-                .matcher(share.options().getOrDefault(option, ""))
+                .matcher(sambaList)
                 .results()
                 .map(entry -> entry.group().replace("\"", ""))
                 .toList();

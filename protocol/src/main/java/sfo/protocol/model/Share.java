@@ -109,8 +109,12 @@ public record Share(
     /** Whether the share's directory or name depends on who connects. */
     @JsonIgnore
     public boolean isPerUser() {
-        return protocol == Protocol.SMB
-                && (name.equalsIgnoreCase("homes") || !SmbVariables.in(path).isEmpty());
+        return protocol == Protocol.SMB && isPerUser(name, path);
+    }
+
+    /** The same for an SMB share with this name and path. */
+    public static boolean isPerUser(String name, String path) {
+        return name.equalsIgnoreCase("homes") || !SmbVariables.in(path).isEmpty();
     }
 
     /** The arguments that name this share in a command, such as {@code docs --smb}. */

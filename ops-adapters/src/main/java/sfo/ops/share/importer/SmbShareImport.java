@@ -58,7 +58,7 @@ final class SmbShareImport {
     Import.Found convert(String file) {
         checkKind();
         String path = path();
-        boolean guest = settings.isYes("guest ok") && !SmbConf.isPerUser(name, path);
+        boolean guest = settings.isYes("guest ok") && !Share.isPerUser(name, path);
         if (settings.isYes("guest ok") && !guest) {
             if (settings.isYes("guest only")) {
                 throw new Invalid("path", path, "one fixed directory for a share that admits only guests");

@@ -19,16 +19,13 @@ import sfo.protocol.plan.Resource.NfsServer;
  * them out, through {@code access.c}. The kernel server covers each with an empty file system.
  */
 public final class HiddenDirectories {
-    private static final String STATE = ".sfo";
-    private static final List<String> NAMES = List.of(STATE, "luns", SnapshotVolume.FOLDER, ".zfs", "lost+found");
-
     private HiddenDirectories() {}
 
     /** The names that the share hides, whether they exist or not. */
     static List<String> in(Share share) {
         Path directory = directory(share);
         boolean isSnapshot = directory.startsWith(SnapshotVolume.FOLDER) && directory.getNameCount() == 2;
-        return directory.toString().isEmpty() || isSnapshot ? NAMES : List.of();
+        return directory.toString().isEmpty() || isSnapshot ? Share.VOLUMES_OWN : List.of();
     }
 
     /** Whether the share contains every snapshot, including those that are taken later. */
@@ -58,8 +55,8 @@ public final class HiddenDirectories {
         return exports.stream()
                 .filter(outer -> !in(outer.share()).isEmpty())
                 .flatMap(outer -> outer.paths().stream())
-                .flatMap(root -> NAMES.stream()
-                        .filter(name -> !name.equals(STATE)
+                .flatMap(root -> Share.VOLUMES_OWN.stream()
+                        .filter(name -> !name.equals(Share.RECORDS)
                                 && exports.stream()
                                         .flatMap(inner -> inner.paths().stream())
                                         .anyMatch(path -> Path.of(path).startsWith(Path.of(root, name)))))
@@ -69,7 +66,7 @@ public final class HiddenDirectories {
     /** Passes {@link #shown} to NFS-Ganesha's library. */
     static void markShown(Server server, NfsServer resource) throws HostException {
         Set<String> shown = shown(NfsConf.decode(resource.shares()));
-        for (String name : NAMES) {
+        for (String name : Share.VOLUMES_OWN) {
             if (shown.contains(name)) {
                 RunFiles.write(server.file("shown/" + name), "");
             } else {

@@ -19,6 +19,7 @@ import sfo.ops.server.RunFiles;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 
 /**
@@ -27,8 +28,8 @@ import sfo.protocol.model.SmbModules;
  */
 public final class GuardedShares {
     /** The entries of a volume's root that no share of that root serves. {@code own-files.h} has the same names. */
-    static final List<String> OWN =
-            Stream.concat(SnapshotRestore.INTERNAL.stream(), Stream.of("luns")).toList();
+    static final List<String> OWN = Stream.concat(SnapshotRestore.INTERNAL.stream(), Stream.of(Share.LUNS))
+            .toList();
 
     /** A dataset or subvolume anywhere in a share can have these. */
     private static final List<String> NESTED = List.of(".sfo", ".zfs");

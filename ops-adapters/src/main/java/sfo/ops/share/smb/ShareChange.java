@@ -6,10 +6,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.server.ClientAddresses;
+import sfo.protocol.model.Rights;
 
 /**
  * Decides which clients of a share must reconnect after a change, because Samba checks their access only when they
@@ -60,8 +60,6 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
             Map.entry("max connections", "0"),
             Map.entry("volume", ""));
 
-    private static final Pattern ENTRY = Pattern.compile("(?:\"[^\"]*+\"|[^\\s,;\"])++");
-
     /**
      * Whether an access list matches a client.
      *
@@ -72,10 +70,7 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
         static final Match NO = new Match(false, Set.of());
 
         static Match of(Map<String, String> share, String key, Function<String, Optional<Boolean>> names) {
-            List<String> entries = ENTRY.matcher(share.getOrDefault(key, ""))
-                    .results()
-                    .map(entry -> entry.group().replace("\"", ""))
-                    .toList();
+            List<String> entries = Rights.entries(share.getOrDefault(key, ""));
             return entries.stream().anyMatch(entry -> names.apply(entry).orElse(false))
                     ? YES
                     : new Match(

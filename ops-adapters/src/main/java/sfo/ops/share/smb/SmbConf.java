@@ -25,7 +25,6 @@ import sfo.protocol.model.Names;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
-import sfo.protocol.model.SmbVariables;
 import sfo.protocol.plan.Resource.SmbServer;
 
 /**
@@ -164,17 +163,12 @@ public final class SmbConf {
         if (isReserved(share.name())) {
             throw new HostException("share " + share.name() + ": this name is reserved by Samba; choose another name");
         }
-        if (share.guest() && isPerUser(share.name(), share.path())) {
+        if (share.guest() && share.isPerUser()) {
             throw new HostException(
                     "share " + share.name()
                             + ": guests have no directory of their own; remove --guest, or use another name and a path without variables");
         }
         SmbOptions.check(share);
-    }
-
-    /** Whether the share's directory or name depends on who connects. */
-    public static boolean isPerUser(String name, String path) {
-        return name.equalsIgnoreCase(HOMES) || !SmbVariables.in(path).isEmpty();
     }
 
     /** The options of shares that Samba reads from [global] only. */
