@@ -63,17 +63,17 @@ class AccessIT extends Scenario {
 
     @Test
     void onlyTheRightPeopleGetInBeforeAndAfterAFailoverAndARestore() {
-        serve(realServers().volume("--size 256M --fs btrfs").beforeStart(HostFiles::separateEtc));
+        serve(realServers()
+                .withTiebreaker()
+                .group("--lease 5")
+                .volume("--size 256M --fs btrfs")
+                .beforeStart(HostFiles::separateEtc));
         checkEveryWayIn();
     }
 
     @Test
-    void theSameOnDrbdWithATiebreaker() {
-        serve(ownKernels()
-                .engine(Engine.DRBD)
-                .withTiebreaker()
-                .group("--lease 5")
-                .volume("--size 256M --fs btrfs"));
+    void theSameOnDrbd() {
+        serve(ownKernels().engine(Engine.DRBD).volume("--size 256M --fs btrfs"));
         checkEveryWayIn();
     }
 
