@@ -273,7 +273,7 @@ public final class TargetCommands extends CommandGroup {
             footer = {
                 "",
                 "Examples:",
-                "  sfo target set g1 vm --initiator iqn.1993-08.org.debian:01:ab12",
+                "  sfo target set g1 db --initiator iqn.1993-08.org.debian:01:cd34",
                 "  sfo target set g1 vm --every-initiator --client 10.77.0.0/24",
                 "  sfo target set g1 vm --every-initiator --everyone",
                 "  sfo target set g1 vm --chap-user vm-2 --chap-secret /root/vm-2",
