@@ -24,6 +24,7 @@ import sfo.ops.offsite.Copying;
 import sfo.ops.offsite.RestorableSync;
 import sfo.ops.offsite.RestoreMark;
 import sfo.ops.offsite.SyncViews;
+import sfo.ops.offsite.Tiering;
 import sfo.ops.snapshot.VolumeGuard;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapServices;
@@ -46,6 +47,7 @@ public final class VolumeServices implements ServiceRuns {
     private final Gate gate;
     private final VolumeGuard guard;
     private final Copying copying;
+    private final Tiering tiering;
     private final RestorableSync restorable;
     private final Destinations destinations;
 
@@ -66,6 +68,7 @@ public final class VolumeServices implements ServiceRuns {
         this.place = place;
         this.gate = new Gate(run, exec, place, views);
         this.copying = new Copying(exec, place);
+        this.tiering = new Tiering(exec, place);
         this.destinations = new Destinations(exec, place, gate);
     }
 
@@ -306,12 +309,12 @@ public final class VolumeServices implements ServiceRuns {
     @Override
     public List<Seen> candidates(String group, AutoService service, Predicate<Seen> fits, int most, Call call)
             throws HostException {
-        return gate.pass(group, service, call, tagged -> copying.candidates(group, service, fits, most, tagged));
+        return gate.pass(group, service, call, tagged -> tiering.candidates(group, service, fits, most, tagged));
     }
 
     @Override
     public Moved move(String group, AutoService service, List<Seen> files, Call call) throws HostException {
-        return exclusively(group, service, call, tagged -> copying.move(group, service, files, tagged));
+        return exclusively(group, service, call, tagged -> tiering.move(group, service, files, tagged));
     }
 
     /**
