@@ -3,11 +3,17 @@ package sfo.agent.rules.definition;
 import com.cronutils.model.Cron;
 import com.cronutils.model.CronType;
 import com.cronutils.model.definition.CronDefinitionBuilder;
+import com.cronutils.model.field.CronFieldName;
 import com.cronutils.model.time.ExecutionTime;
 import com.cronutils.parser.CronParser;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -63,7 +69,8 @@ public final class Timetable {
     public record Turn(List<Key> start, Optional<Instant> look) {}
 
     /**
-     * The first scheduled time after {@code after}, if any.
+     * The first scheduled time after {@code after}, if any. A time that the clocks skip is due at the moment of the
+     * change. A time that they repeat is due once, unless the schedule runs in every hour and would otherwise pause.
      *
      * @throws Invalid if the expression is malformed or the time zone is unknown
      */
@@ -79,9 +86,50 @@ public final class Timetable {
                     "a cron expression of five fields (minute, hour, day, month, day of week), such as \"0 3 * * *\", or @daily ("
                             + (e instanceof IllegalArgumentException ? e.getMessage() : "a field is incomplete") + ")");
         }
-        return ExecutionTime.forCron(cron)
-                .nextExecution(after.atZone(ZoneId.of(AutoService.zone(zone))))
-                .map(java.time.ZonedDateTime::toInstant);
+        ZoneRules rules = ZoneId.of(AutoService.zone(zone)).getRules();
+        ExecutionTime times = ExecutionTime.forCron(cron);
+        boolean everyHour =
+                cron.retrieve(CronFieldName.HOUR).getExpression().asString().matches("\\*(/1)?|0-23");
+        return Stream.concat(
+                        firstOccurrence(times, rules, after).stream(),
+                        everyHour ? repetition(times, rules, after).stream() : Stream.empty())
+                .min(Comparator.naturalOrder());
+    }
+
+    /** The next time at which the clocks first reach or pass a scheduled time. */
+    private static Optional<Instant> firstOccurrence(ExecutionTime times, ZoneRules rules, Instant after) {
+        LocalDateTime reached = repeating(rules, after)
+                .map(change -> change.getDateTimeBefore().minusSeconds(1))
+                .orElseGet(() -> LocalDateTime.ofInstant(after, rules.getOffset(after)));
+        return nextLocal(times, reached).map(time -> {
+            ZoneOffsetTransition change = rules.getTransition(time);
+            return change != null && change.isGap() ? change.getInstant() : time.toInstant(rules.getOffset(time));
+        });
+    }
+
+    /** The next scheduled time that the clocks show again after the current or the next change has set them back. */
+    private static Optional<Instant> repetition(ExecutionTime times, ZoneRules rules, Instant after) {
+        return repeating(rules, after)
+                .or(() -> Optional.ofNullable(rules.nextTransition(after)).filter(ZoneOffsetTransition::isOverlap))
+                .flatMap(change -> {
+                    Instant from = after.isBefore(change.getInstant())
+                            ? change.getInstant().minusSeconds(1)
+                            : after;
+                    return nextLocal(times, LocalDateTime.ofInstant(from, change.getOffsetAfter()))
+                            .filter(change.getDateTimeBefore()::isAfter)
+                            .map(time -> time.toInstant(change.getOffsetAfter()));
+                });
+    }
+
+    /** The change that set the clocks back, if at {@code time} they show what they have shown before. */
+    private static Optional<ZoneOffsetTransition> repeating(ZoneRules rules, Instant time) {
+        return Optional.ofNullable(rules.getTransition(LocalDateTime.ofInstant(time, rules.getOffset(time))))
+                .filter(change -> !time.isBefore(change.getInstant()));
+    }
+
+    /** Evaluates the expression in UTC, because the library drops the times that a zone skips. */
+    private static Optional<LocalDateTime> nextLocal(ExecutionTime times, LocalDateTime after) {
+        return times.nextExecution(after.atZone(ZoneOffset.UTC)).map(ZonedDateTime::toLocalDateTime);
     }
 
     /**

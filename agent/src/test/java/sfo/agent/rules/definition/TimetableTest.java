@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,23 +56,41 @@ class TimetableTest {
         assertThat(Timetable.next(schedule, zone, after)).contains(next);
     }
 
-    /** On 2026-03-29 there is no 02:30 in Berlin; on 2026-10-25 there are two. */
-    @Test
-    void daylightSavingNeitherSkipsNorRepeatsARun() {
-        List<Instant> due = new java.util.ArrayList<>();
-        for (String from : List.of("2026-03-28T00:00:00Z", "2026-10-24T00:00:00Z")) {
-            Instant at = Instant.parse(from);
-            for (int i = 0; i < 3; i++) {
-                at = Timetable.next("30 2 * * *", "Europe/Berlin", at).orElseThrow();
-                due.add(at);
-            }
-        }
-        assertThat(due.subList(0, 3)).first().isEqualTo(Instant.parse("2026-03-28T01:30:00Z"));
-        for (int i = 1; i < 3; i++) {
-            assertThat(Duration.between(due.get(i - 1), due.get(i)))
-                    .isBetween(Duration.ofHours(22), Duration.ofHours(48));
-            assertThat(Duration.between(due.get(i + 2), due.get(i + 3)))
-                    .isBetween(Duration.ofHours(23), Duration.ofHours(26));
+    /**
+     * Berlin changes by an hour at 02:00 and 03:00, Lord Howe by half an hour, Troll by two hours and Santiago at
+     * midnight. Apia skipped 2011-12-30. Each row has a time in UTC, and the runs that follow it.
+     */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            30 2 * * *    | Europe/Berlin       | 2026-03-28T01:30 2026-03-29T01:00 2026-03-30T00:30
+            30 2 29 3 *   | Europe/Berlin       | 2026-01-01T00:00 2026-03-29T01:00 2027-03-29T00:30
+            0 2,3 * * *   | Europe/Berlin       | 2026-03-29T00:00 2026-03-29T01:00 2026-03-30T00:00
+            0 */2 * * *   | Europe/Berlin       | 2026-03-28T23:00 2026-03-29T01:00 2026-03-29T02:00
+            @hourly       | Europe/Berlin       | 2026-03-29T00:00 2026-03-29T01:00 2026-03-29T02:00
+            30 2 * * *    | Europe/Berlin       | 2026-10-24T00:30 2026-10-25T00:30 2026-10-26T01:30
+            30 2 * * *    | Europe/Berlin       | 2026-10-25T01:10 2026-10-26T01:30
+            0,30 2 * * *  | Europe/Berlin       | 2026-10-25T00:00 2026-10-25T00:30 2026-10-26T01:00
+            0 3 * * *     | Europe/Berlin       | 2026-10-25T01:10 2026-10-25T02:00
+            @hourly       | Europe/Berlin       | 2026-10-25T00:00 2026-10-25T01:00 2026-10-25T02:00
+            */30 * * * *  | Europe/Berlin       | 2026-10-25T00:30 2026-10-25T01:00 2026-10-25T01:30 2026-10-25T02:00
+            15 2 * * *    | Australia/Lord_Howe | 2026-10-02T15:45 2026-10-03T15:30 2026-10-04T15:15
+            45 1 * * *    | Australia/Lord_Howe | 2026-04-03T14:45 2026-04-04T14:45 2026-04-05T15:15
+            30 2 * * *    | Antarctica/Troll    | 2026-03-28T02:30 2026-03-29T01:00 2026-03-30T00:30
+            30 1 * * *    | Antarctica/Troll    | 2026-10-24T00:00 2026-10-24T23:30 2026-10-26T01:30
+            @daily        | America/Santiago    | 2024-09-07T04:00 2024-09-08T04:00 2024-09-09T03:00
+            30 23 * * *   | America/Santiago    | 2024-04-06T02:30 2024-04-07T02:30 2024-04-08T03:30
+            0 12 * * 5    | Pacific/Apia        | 2011-12-24T00:00 2011-12-30T10:00 2012-01-05T22:00
+            """)
+    void daylightSavingNeitherSkipsNorRepeatsARun(String schedule, String zone, String times) {
+        List<Instant> runs = Stream.of(times.split(" "))
+                .map(time -> Instant.parse(time + ":00Z"))
+                .toList();
+        for (int i = 1; i < runs.size(); i++) {
+            // A run starts a moment after it is due.
+            assertThat(Timetable.next(schedule, zone, runs.get(i - 1).plusMillis(20)))
+                    .contains(runs.get(i));
+            assertThat(Timetable.next(schedule, zone, runs.get(i).minusMillis(20)))
+                    .contains(runs.get(i));
         }
     }
 
