@@ -321,6 +321,11 @@ public enum ReasonCode {
             "An initiator is logged in to a LUN whose data would be replaced",
             "Unmount the LUN and log out. `--ignore-initiators` goes ahead, and can corrupt a mounted file system",
             Weight.BLOCKS),
+    LUN_SPACE_AT_RISK(
+            Area.STORAGE,
+            "Writes to a LUN need free space: its file is sparse or copy-on-write, or snapshots hold its blocks",
+            "Follow the hint, which rewrites the file or makes room on the volume",
+            Weight.WARNS),
     SNAPSHOTS_FILL_VOLUME(
             Area.STORAGE,
             "A volume is at least 80% full, and snapshots hold at least a tenth of it",
