@@ -82,7 +82,11 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
      * Requests a survey (NICs and, optionally, storage) from a peer or from this appliance. A peer might never answer.
      */
     public record Survey(
-            String appliance, boolean storage, Optional<GroupDefinition> group, CompletableFuture<SurveyView> reply) {}
+            String appliance,
+            boolean storage,
+            Optional<GroupDefinition> group,
+            boolean destinations,
+            CompletableFuture<SurveyView> reply) {}
 
     /** Sends a peer a request about a replica's backing. The peer might refuse it or never answer. */
     public record AskReplica(
@@ -207,6 +211,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                 .thenRun(s -> surveyed(
                                         m.storage(),
                                         m.group(),
+                                        m.destinations(),
                                         survey -> around.peers()
                                                 .tell(
                                                         m.from(),
@@ -358,12 +363,19 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private Effect<RegistryEvent, Known> survey(Known known, Survey c) {
         return Effect().none().thenRun(s -> {
             if (c.appliance().equals(around.self())) {
-                surveyed(c.storage(), c.group(), survey -> c.reply().complete(survey));
+                surveyed(
+                        c.storage(),
+                        c.group(),
+                        c.destinations(),
+                        survey -> c.reply().complete(survey));
             } else {
                 String id = UUID.randomUUID().toString();
                 surveys.expect(id, c.reply());
                 around.peers()
-                        .tell(c.appliance(), new SurveyMessage.AskSurvey(around.self(), id, c.storage(), c.group()));
+                        .tell(
+                                c.appliance(),
+                                new SurveyMessage.AskSurvey(
+                                        around.self(), id, c.storage(), c.group(), c.destinations()));
             }
         });
     }
@@ -386,7 +398,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     }
 
     /** @param withStorage whether to also discover storage */
-    private void surveyed(boolean withStorage, Optional<GroupDefinition> group, Consumer<SurveyView> then) {
+    private void surveyed(
+            boolean withStorage, Optional<GroupDefinition> group, boolean destinations, Consumer<SurveyView> then) {
         CompletionStage<List<Reason>> findings = group.map(asked -> new HostFindings(around)
                         .of(
                                 asked,
@@ -399,7 +412,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                 Optional.ofNullable(states.get(asked.name()))
                                         .filter(state -> !state.destroyed()
                                                 && !state.claim().isNone())
-                                        .map(state -> state.claim().appliance())))
+                                        .map(state -> state.claim().appliance()),
+                                destinations))
                 .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
         CompletionStage<List<StorageView>> storage =
                 around.runner().blocking(() -> around.host().storage(kind -> withStorage, Call.within(STORAGE_SCAN)));

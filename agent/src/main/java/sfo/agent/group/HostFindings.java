@@ -16,8 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import sfo.agent.failover.StartPreflight;
 import sfo.agent.rules.drill.DrillRules;
@@ -28,16 +30,22 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.UserAccounts;
 import sfo.ops.linux.UpdateFindings;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Destination;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** Collects this appliance's problems with a group, for {@code sfo check} on any member. */
 final class HostFindings {
     /** The time limit, which must be shorter than the timeout of a survey. */
     private static final Duration LIMIT = Duration.ofMillis(2_500);
+
+    /** The limit for a login to another site. A survey waits this long only for an appliance that is responding. */
+    private static final Duration LOGIN = Duration.ofSeconds(8);
 
     private final GroupEnvironment around;
 
@@ -48,9 +56,14 @@ final class HostFindings {
     /**
      * @param served whether this appliance is the active one
      * @param owner the appliance with the group's claim; empty if this one knows of none
+     * @param destinations whether to test the destinations of the enabled auto-services
      */
     CompletionStage<List<Reason>> of(
-            GroupDefinition group, List<GroupDefinition> known, boolean served, Optional<String> owner) {
+            GroupDefinition group,
+            List<GroupDefinition> known,
+            boolean served,
+            Optional<String> owner,
+            boolean destinations) {
         Call call = Call.within(LIMIT);
         Optional<String> from = owner.filter(active ->
                 !served && !active.equals(around.self()) && group.members().contains(around.self()));
@@ -84,16 +97,44 @@ final class HostFindings {
                         () -> served ? around.host().probeServers(group, call) : List.of(),
                         () -> served ? around.host().unusable(group, call) : List.of())
                 .map(around.runner()::blocking);
-        return Stream.concat(probes, comparison)
+        Stream<CompletableFuture<List<Reason>>> quick = Stream.concat(probes, comparison)
                 .map(probe -> probe.toCompletableFuture()
                         .completeOnTimeout(incomplete("a probe timed out"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                        .exceptionally(e -> incomplete(Failures.why(e))))
+                        .exceptionally(e -> incomplete(Failures.why(e))));
+        Stream<CompletableFuture<List<Reason>>> logins = group.services().stream()
+                .filter(service -> destinations
+                        && service.enabled()
+                        && !service.destination().isEmpty())
+                .map(this::destination);
+        return Stream.concat(quick, logins)
                 .reduce(
                         completedFuture(List.of()),
                         (all, next) -> all.thenCombine(
                                 next,
                                 (some, more) -> Stream.concat(some.stream(), more.stream())
                                         .toList()));
+    }
+
+    private CompletableFuture<List<Reason>> destination(AutoService service) {
+        Function<String, List<Reason>> unusable = why -> List.of(ReasonCode.DESTINATION_UNUSABLE.warns(
+                "auto-service " + service.name() + " cannot use " + service.destination() + " from " + around.self()
+                        + ": " + why,
+                Destination.parse(service.destination())
+                        .login()
+                        .map(login -> "as root on " + around.self() + ", check that this logs in without a prompt: ssh "
+                                + login + ". To install a key, run ssh-keygen and then: ssh-copy-id " + login)
+                        .orElse("make the destination available on " + around.self())));
+        return around.runner()
+                .blocking(() -> {
+                    around.host().serviceRuns().probe(service, Call.of("destination probe", LOGIN));
+                    return List.<Reason>of();
+                })
+                .toCompletableFuture()
+                .completeOnTimeout(
+                        unusable.apply("no answer within " + LOGIN.toSeconds() + " s"),
+                        LOGIN.toMillis(),
+                        TimeUnit.MILLISECONDS)
+                .exceptionally(e -> unusable.apply(Failures.why(e)));
     }
 
     private List<Reason> incomplete(String why) {

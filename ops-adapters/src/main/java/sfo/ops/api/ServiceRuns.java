@@ -48,6 +48,9 @@ public interface ServiceRuns {
     /** Throws if the service cannot run on this host, for example because its destination is missing. */
     void check(String group, AutoService service, Call call) throws HostException;
 
+    /** Throws unless this host has access to the service's destination. Needs no volume, and writes nothing. */
+    default void probe(AutoService service, Call call) throws HostException {}
+
     /**
      * Throws if the destination of a sync or a tier holds another volume's data. Marks an unused destination as
      * belonging to this volume.

@@ -75,7 +75,9 @@ public enum Feature {
     /** The agent stores and uses a {@link Tiebreaker}. */
     TIEBREAKER,
     /** The agent applies {@link Rights} and an {@link Audience}, and stores {@link IscsiTarget#everyone}. */
-    STATED_ACCESS;
+    STATED_ACCESS,
+    /** On request, the agent's survey tests its access to the destinations of auto-services. */
+    DESTINATION_CHECKS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

@@ -694,8 +694,14 @@ public enum ReasonCode {
             Weight.WARNS),
     COPY_KEEPS_NOTHING(
             Area.AUTO_SERVICES,
-            "A sync with `--delete` also removes the only other copy of a deleted file",
-            "Use `sfo auto set GROUP SERVICE --keep-deleted 30`",
+            "A sync keeps no earlier state, so one run after damage replaces the good version",
+            "Use `sfo auto set GROUP SERVICE --keep-deleted 30`, or `--keep-days 30` for a stream",
+            Weight.WARNS),
+    DESTINATION_UNUSABLE(
+            Area.AUTO_SERVICES,
+            "A member cannot use the destination of a sync or tiering service, or has not tested it",
+            "Give that member [access](../storage/auto-services.md#sync)",
+            Weight.BLOCKS,
             Weight.WARNS),
     COPY_OMITS(
             Area.AUTO_SERVICES,
@@ -714,8 +720,8 @@ public enum ReasonCode {
             Weight.BLOCKS),
     COPY_INCOMPLETE(
             Area.AUTO_SERVICES,
-            "The copy is damaged, was interrupted or lacks a volume or a LUN",
-            "Use another copy, or add `--accept-loss`",
+            "The copy is damaged, was interrupted, or lacks a volume, a LUN or files that a sync left out",
+            "Repair or delete the named files and sync again. To restore, use another copy, or add `--accept-loss`",
             Weight.BLOCKS,
             Weight.WARNS),
     RESTORE_TARGET_IN_USE(

@@ -11,15 +11,17 @@ public sealed interface SurveyMessage extends PeerMessage {
      * @param id echoed in the reply
      * @param storage whether to also discover storage, which can be slow
      * @param group the group for which the reply is to list findings
+     * @param destinations whether to also test the group's destinations, which logs in to other hosts
      */
     record AskSurvey(
             String from,
             String id,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean storage,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<GroupDefinition> group)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<GroupDefinition> group,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean destinations)
             implements SurveyMessage {
         public AskSurvey(String from, String id, boolean storage) {
-            this(from, id, storage, Optional.empty());
+            this(from, id, storage, Optional.empty(), false);
         }
     }
 

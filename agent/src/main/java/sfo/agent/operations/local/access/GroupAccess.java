@@ -140,10 +140,16 @@ public final class GroupAccess {
     /** @param group the group for which each appliance is to report its findings */
     public CompletionStage<List<Views.SurveyView>> survey(
             List<String> appliances, boolean storage, Optional<GroupDefinition> group) {
+        return survey(appliances, storage, group, false);
+    }
+
+    /** @param destinations whether each appliance also tests its access to the destinations of the group's services */
+    public CompletionStage<List<Views.SurveyView>> survey(
+            List<String> appliances, boolean storage, Optional<GroupDefinition> group, boolean destinations) {
         List<CompletableFuture<Optional<Views.SurveyView>>> all = appliances.stream()
                 .map(appliance -> {
                     CompletableFuture<Views.SurveyView> reply = new CompletableFuture<>();
-                    part.registry().tell(new Groups.Survey(appliance, storage, group, reply));
+                    part.registry().tell(new Groups.Survey(appliance, storage, group, destinations, reply));
                     return PeerReply.await(reply, () -> responds(appliance), LOOK, BUSY_SURVEY);
                 })
                 .toList();

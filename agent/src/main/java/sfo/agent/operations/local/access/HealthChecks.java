@@ -146,8 +146,13 @@ public final class HealthChecks {
                 .flatMap(group -> MaintenanceRules.warnings(group, access.self()).stream());
     }
 
-    /** Adds the findings of all responding members to the answer of {@code sfo check}. */
-    public CompletionStage<Answer> withFindings(Answer answer) {
+    /**
+     * Adds the findings of all responding members to the answer of {@code sfo check}.
+     *
+     * @param destinations whether the members log in to the destinations of auto-services. A periodic check does not,
+     *     because repeated failures can get an appliance banned there
+     */
+    public CompletionStage<Answer> withFindings(Answer answer, boolean destinations) {
         if (!(answer.body().orElse("") instanceof Views.CheckView check)) {
             return completedFuture(answer);
         }
@@ -157,7 +162,7 @@ public final class HealthChecks {
             List<String> asked = group.members().stream()
                     .filter(member -> member.equals(self) || known.heard().contains(member))
                     .toList();
-            return access.survey(asked, false, Optional.of(group))
+            return access.survey(asked, false, Optional.of(group), destinations)
                     .thenCombine(undelivered(known), (surveys, backup) -> {
                         List<Reason> local = Stream.concat(check.reasons().stream(), backup.stream())
                                 .toList();

@@ -65,7 +65,7 @@ public final class LocalFailovers implements FailoverOperations {
         return discovery.beside(
                 group,
                 access.wish(group, false, new OperatorRequest.Check(), GroupAccess::unseen)
-                        .thenCompose(health::withFindings));
+                        .thenCompose(checked -> health.withFindings(checked, true)));
     }
 
     @Override
