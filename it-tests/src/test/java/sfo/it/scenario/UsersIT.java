@@ -150,7 +150,8 @@ class UsersIT extends Scenario {
 
     private void createdDirectoryIsWritableForGuests() {
         a.sfo.must("share create demo fresh --smb --guest --path fresh --create-directories");
-        a.sh("setpriv --reuid 65534 --regid 65534 --clear-groups test -w " + TANK + "/fresh");
+        StockClients.of(cluster).smb("fresh", "put /etc/hosts letter");
+        a.sh("rm " + TANK + "/fresh/letter");
         assertThat(a.sfo.must("check demo").codes()).doesNotContain("SHARE-UNWRITABLE");
         a.sh("chmod 755 " + TANK + "/fresh");
         assertThat(a.sfo.must("check demo").codes()).contains("SHARE-UNWRITABLE");
