@@ -125,7 +125,7 @@ final class HostFindings {
                                 + login + ". To install a key, run ssh-keygen and then: ssh-copy-id " + login)
                         .orElse("make the destination available on " + around.self())));
         return around.runner()
-                .blocking(() -> {
+                .waiting(() -> {
                     around.host().serviceRuns().probe(service, Call.of("destination probe", LOGIN));
                     return List.<Reason>of();
                 })
