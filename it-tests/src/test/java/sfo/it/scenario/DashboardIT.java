@@ -33,7 +33,7 @@ class DashboardIT extends Scenario {
         b.addSettings("sfo.http { listen = \"127.0.0.1:7802\", names = [ \"" + Browser.HOST + "\" ] }");
         cluster.serve();
         a.sfo.must("share set demo s --option", "comment=" + COMMENT);
-        a.sfo.must("target create demo vm --volume tank --size 16M");
+        a.sfo.must("target create demo vm --volume tank --size 16M --client 10.77.0.0/24");
         cluster.nodes().forEach(node -> node.sh("mkdir /srv/copy"));
         a.sfo.must("auto create demo offsite --sync --volume tank --at @daily --to /srv/copy");
         browser = cluster.closeAtEnd(Browser.start(b));
@@ -209,7 +209,7 @@ class DashboardIT extends Scenario {
                 IntStream.rangeClosed(1, 1000)
                         .mapToObj(i -> "[project-" + i + "]\npath = /old\nread only = no\nguest ok = yes\n")
                         .collect(Collectors.joining()));
-        a.sfo.must("share import demo " + shares + " --root /old=tank:data -y");
+        a.sfo.must("share import demo " + shares + " --root /old=tank:projects --create-directories -y");
         browser.awaitText(".range", "1–25 of 1,000");
 
         browser.press("ect" + Browser.TAB + Browser.TAB + Browser.ENTER + Browser.ENTER);
