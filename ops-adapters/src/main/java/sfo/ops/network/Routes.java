@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.network.packet.Addresses;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
-import sfo.protocol.model.Route;
 
 /**
  * The routes of a failover interface, as lines for {@code ip -batch}. Each interface (slot) of a group except the first
@@ -19,35 +19,51 @@ import sfo.protocol.model.Route;
  * request.
  */
 final class Routes {
+    /** Its routes disappear with the link, like the others. */
+    private static final int TRIAL_TABLE = 99;
+
     private Routes() {}
 
+    /**
+     * The first route already lets clients write, and a rollback would lose those writes. So all routes are first tried in
+     * a table that no rule selects, where one that the kernel rejects ends the batch without harm.
+     */
     static List<String> lines(FailoverInterface definition) {
-        String slot = definition.slot();
-        int number = number(slot);
+        int number = number(definition.slot());
+        List<String> ways = ways(definition);
+        List<String> main = Stream.concat(
+                        ways.stream().map(way -> way + " metric " + (100 + number)),
+                        definition.routes().stream().map(route -> route.to() + via(definition, route.via())))
+                .toList();
+        List<String> lines = new ArrayList<>();
+        // The kernel checks the router of a real route against the local table too, which has the broadcast addresses.
+        definition.addresses().stream()
+                .flatMap(address -> Addresses.broadcast(address).stream())
+                .forEach(to -> lines.add("route replace broadcast " + to.getHostAddress() + " dev " + definition.slot()
+                        + " table " + TRIAL_TABLE));
+        main.forEach(route -> lines.add("route replace " + route + " table " + TRIAL_TABLE));
+        if (number > 0) {
+            ways.forEach(way -> lines.add("route replace " + way + " table " + table(number)));
+        }
+        main.forEach(route -> lines.add("route replace " + route));
+        return lines;
+    }
+
+    /** Prefix routes come first, because the gateways are reached through them. */
+    private static List<String> ways(FailoverInterface definition) {
         List<String> ways = new ArrayList<>();
-        // Prefix routes come first, because the gateways are reached through them.
         for (Cidr address : definition.addresses()) {
             if (Addresses.hasNetwork(address)) {
                 String near = address.isV6() ? "" : " scope link src " + address.host();
-                ways.add("route replace " + Addresses.network(address) + " dev " + slot + near);
+                ways.add(Addresses.network(address) + " dev " + definition.slot() + near);
             }
         }
-        for (InetAddress gateway : definition.gateways()) {
-            ways.add("route replace default via " + gateway.getHostAddress() + " dev " + slot
-                    + onLink(definition, gateway));
-        }
-        List<String> lines = new ArrayList<>();
-        for (String way : ways) {
-            lines.add(way + " metric " + (100 + number));
-            if (number > 0) {
-                lines.add(way + " table " + table(number));
-            }
-        }
-        for (Route route : definition.routes()) {
-            lines.add("route replace " + route.to() + " via " + route.via().getHostAddress() + " dev " + slot
-                    + onLink(definition, route.via()));
-        }
-        return lines;
+        definition.gateways().forEach(gateway -> ways.add("default" + via(definition, gateway)));
+        return ways;
+    }
+
+    private static String via(FailoverInterface definition, InetAddress router) {
+        return " via " + router.getHostAddress() + " dev " + definition.slot() + onLink(definition, router);
     }
 
     /** Adds the policy rules that select the interface's own routing table. The first interface needs no rules. */

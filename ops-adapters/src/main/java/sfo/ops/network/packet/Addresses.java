@@ -1,10 +1,12 @@
 package sfo.ops.network.packet;
 
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import sfo.protocol.model.Cidr;
@@ -41,6 +43,16 @@ public final class Addresses {
             bytes[bit / 8] &= (byte) ~(0x80 >> bit % 8);
         }
         return new Cidr(Frames.address(bytes), address.prefix());
+    }
+
+    /** The broadcast address of an IPv4 network. Networks of one or two addresses have none. */
+    public static Optional<InetAddress> broadcast(Cidr address) {
+        if (address.isV6() || address.prefix() > 30) {
+            return Optional.empty();
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(address.address().getAddress());
+        return Optional.of(Frames.address(
+                bytes.putInt(0, bytes.getInt(0) | (-1 >>> address.prefix())).array()));
     }
 
     /** A canonical text for a set of addresses, so that facts can be compared. */
