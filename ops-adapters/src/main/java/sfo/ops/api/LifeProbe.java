@@ -17,6 +17,7 @@ public interface LifeProbe {
      * @param device the NIC through which the address is reached; empty if there is none
      * @param carrier whether that NIC has carrier
      * @param answered whether ARP, neighbour discovery or ICMP echo got a reply
+     * @param echoed whether ICMP echo did. Another device, such as a switch, can answer ARP for an unreachable host
      * @param sent the age of the last packet seen by {@link LifeProbe#listen}; empty if there was none
      * @param detail the probes, the replies and their source MAC, for the operator
      */
@@ -25,6 +26,7 @@ public interface LifeProbe {
             Optional<String> device,
             boolean carrier,
             boolean answered,
+            boolean echoed,
             Optional<Duration> sent,
             String detail) {}
 

@@ -44,6 +44,7 @@ final class EmbeddedProbe implements LifeProbe {
                     Optional.empty(),
                     false,
                     false,
+                    false,
                     Optional.empty(),
                     text + " is a loopback address, which all embedded appliances share");
         }
@@ -53,7 +54,8 @@ final class EmbeddedProbe implements LifeProbe {
         Optional<String> device =
                 forced.isPresent() ? forced : Optional.of(storage ? EmbeddedHost.STORAGE_NIC : EmbeddedHost.FRONT_NIC);
         if (!carrier) {
-            return new Finding(address, device, false, false, Optional.empty(), device.get() + " has no carrier");
+            return new Finding(
+                    address, device, false, false, false, Optional.empty(), device.get() + " has no carrier");
         }
         Optional<String> mac = Optional.empty();
         if (witnesses.contains(text)) {
@@ -69,7 +71,7 @@ final class EmbeddedProbe implements LifeProbe {
         }
         String detail =
                 mac.map(m -> "ARP for " + text + " answered by " + m).orElse("ARP for " + text + " not answered");
-        return new Finding(address, device, true, mac.isPresent(), Optional.empty(), detail);
+        return new Finding(address, device, true, mac.isPresent(), false, Optional.empty(), detail);
     }
 
     private Optional<String> owner(String address) throws IOException {

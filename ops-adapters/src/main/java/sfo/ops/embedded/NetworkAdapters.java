@@ -21,6 +21,8 @@ import sfo.protocol.plan.Resource;
  * its addresses.
  */
 final class NetworkAdapters {
+    private static final String PAUSED = "paused";
+
     private enum State {
         CLOSED,
         /** The link is up and verified. */
@@ -58,6 +60,19 @@ final class NetworkAdapters {
 
     static Path groupHost(World world, String appliance, String group) {
         return world.run(appliance).resolve("hosts").resolve(group);
+    }
+
+    static void pause(World world, String appliance, String group, boolean paused) throws IOException {
+        Path folder = groupHost(world, appliance, group);
+        if (!paused) {
+            Files.deleteIfExists(folder.resolve(PAUSED));
+        } else if (Files.isDirectory(folder)) {
+            Files.writeString(folder.resolve(PAUSED), "");
+        }
+    }
+
+    static boolean isPaused(World world, String appliance, String group) {
+        return Files.exists(groupHost(world, appliance, group).resolve(PAUSED));
     }
 
     private Path folder(String group) {

@@ -146,6 +146,7 @@ public final class World {
             if (wire.isPresent()
                     && power(appliance).equals(new Power(true, wire.get().boot()))
                     && carrier(appliance)
+                    && !NetworkAdapters.isPaused(this, appliance, wire.get().group())
                     && Leases.pass(this, appliance, wire.get().group())) {
                 found.add(wire.get());
             }

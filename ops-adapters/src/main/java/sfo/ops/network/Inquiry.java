@@ -28,6 +28,8 @@ final class Inquiry implements AutoCloseable {
         static final Rhythm PATIENT = new Rhythm(List.of(0, 20, 100, 250, 500, 1000, 2000), 3000);
     }
 
+    private static final String ECHO_REPLY = "echo reply";
+
     private static final AtomicInteger IDS =
             new AtomicInteger(ThreadLocalRandom.current().nextInt());
 
@@ -123,7 +125,7 @@ final class Inquiry implements AutoCloseable {
             sockets.put(socket, packet -> {
                 OptionalInt sequence = Frames.echoReply(v6, packet, id);
                 return sequence.isPresent() && sequence.getAsInt() < asked.size()
-                        ? Optional.of(new Frames.Owner(asked.get(sequence.getAsInt()), "echo reply"))
+                        ? Optional.of(new Frames.Owner(asked.get(sequence.getAsInt()), ECHO_REPLY))
                         : Optional.empty();
             });
             for (int i = 0; i < asked.size(); i++) {
@@ -134,6 +136,10 @@ final class Inquiry implements AutoCloseable {
                 questions.add(new Question(target, socket, () -> socket.send(packet, target)));
             }
         }
+    }
+
+    boolean hasEchoed(InetAddress address) {
+        return answers.getOrDefault(address, Set.of()).contains(ECHO_REPLY);
     }
 
     /**

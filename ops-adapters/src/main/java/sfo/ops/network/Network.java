@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
@@ -15,8 +16,10 @@ import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
 import sfo.ops.network.bridge.BridgeSinks;
 import sfo.ops.network.packet.Frames;
+import sfo.ops.network.tc.Blackhole;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -31,12 +34,14 @@ public final class Network implements AutoCloseable {
     private final Overheard overheard = new Overheard();
 
     private final LeaseAdapter lease;
+    private final Blackhole blackhole;
     private final LinkWatch linkWatch;
     private final HostLink hostLink;
     private final SwitchPorts ports;
     private final SecondMac secondMac;
     private final OpenInterfaceAdapter open;
     private final Connections connections = new Connections();
+    private final Set<String> pausedGroups = ConcurrentHashMap.newKeySet();
 
     /** @param host the namespace of the appliance's NICs; {@link Namespace#OWN} except in tests */
     public Network(Exec exec, Namespace host) {
@@ -44,11 +49,18 @@ public final class Network implements AutoCloseable {
         this.ip = new Ip(exec);
         this.needs = new Needs(exec);
         this.lease = new LeaseAdapter(exec);
+        this.blackhole = new Blackhole(exec);
         this.ports = new SwitchPorts(ip, host);
         this.secondMac = new SecondMac(ip, host, ports, needs);
         this.linkWatch = new LinkWatch(ip, host, ports);
         this.hostLink = new HostLink(ip, host);
-        this.open = new OpenInterfaceAdapter(ip, announcer, hostLink, new BridgeSinks(exec, host.name()), lease, needs);
+        this.open = new OpenInterfaceAdapter(
+                ip,
+                announcer,
+                hostLink,
+                new BridgeSinks(exec, host.name()),
+                group -> pausedGroups.contains(group) || lease.hasExpired(group),
+                needs);
     }
 
     /** Creates the adapters. Call it only once. */
@@ -149,6 +161,27 @@ public final class Network implements AutoCloseable {
     /** See {@link sfo.ops.api.Host#passUntil}. */
     public void passUntil(GroupDefinition group, long nanos, Call call) throws HostException {
         lease.passUntil(group, nanos, call);
+    }
+
+    /** Stops or continues all that the group's failover interfaces send. Skips an interface that does not exist. */
+    public void pause(GroupDefinition group, boolean paused, Call call) throws HostException {
+        if (paused) {
+            pausedGroups.add(group.name());
+        } else {
+            pausedGroups.remove(group.name());
+        }
+        Namespace namespace = Namespace.of(group.name());
+        List<String> devices = namespace.isSound() ? namespace.devices(call) : List.of();
+        for (FailoverInterface slot : group.interfaces()) {
+            if (!devices.contains(slot.slot())) {
+                continue;
+            }
+            if (paused) {
+                blackhole.add(namespace.toString(), slot.slot(), call);
+            } else {
+                blackhole.remove(namespace.toString(), slot.slot(), call);
+            }
+        }
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
@@ -36,7 +37,9 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
     private final Announcer announcer;
     private final HostLink hostLink;
     private final BridgeSinks sinks;
-    private final LeaseAdapter lease;
+    /** Whether a group's interfaces are paused, or its lease has expired. */
+    private final Predicate<String> isBlocked;
+
     private final Needs needs;
 
     /** Why a host link could not be set up, by the link's name. */
@@ -46,9 +49,14 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
     private final Map<String, String> bridgeFaults = new ConcurrentHashMap<>();
 
     OpenInterfaceAdapter(
-            Ip ip, Announcer announcer, HostLink hostLink, BridgeSinks sinks, LeaseAdapter lease, Needs needs) {
+            Ip ip,
+            Announcer announcer,
+            HostLink hostLink,
+            BridgeSinks sinks,
+            Predicate<String> isBlocked,
+            Needs needs) {
         this.sinks = sinks;
-        this.lease = lease;
+        this.isBlocked = isBlocked;
         this.ip = ip;
         this.announcer = announcer;
         this.hostLink = hostLink;
@@ -196,8 +204,8 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         Namespace group = Namespace.of(resource.group());
         String slot = resource.definition().slot();
         connectHost(resource, call);
-        // After the lease has expired, the address may rightly be on another appliance.
-        teachBridges(resource, !lease.hasExpired(resource.group()), call);
+        // While the interface is blocked, the address may rightly be on another appliance.
+        teachBridges(resource, !isBlocked.test(resource.group()), call);
         // Always read an ipvlan's MAC address again, so that the current one is announced. An ipvlan uses its NIC's
         // address, which a bond or bridge can change.
         if (announcer.announces(group, slot)

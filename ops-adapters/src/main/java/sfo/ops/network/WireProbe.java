@@ -17,7 +17,7 @@ import sfo.ops.api.LifeProbe;
 import sfo.protocol.model.Cidr;
 
 /**
- * Probes all addresses in parallel, three times over 300 ms, and ends early when all have answered. It uses ICMP echo,
+ * Probes all addresses in parallel, three times over 300 ms, and ends early when all have echoed. It uses ICMP echo,
  * and also ARP or neighbour discovery for on-link addresses.
  */
 final class WireProbe implements LifeProbe {
@@ -60,10 +60,9 @@ final class WireProbe implements LifeProbe {
             }
             inquiry.echo(host, device, asked, call);
             Map<InetAddress, Set<String>> answers =
-                    inquiry.run(Inquiry.Rhythm.SHORT, answered -> answered.containsAll(asked), call);
+                    inquiry.run(Inquiry.Rhythm.SHORT, any -> asked.stream().allMatch(inquiry::hasEchoed), call);
             return addresses.stream()
-                    .map(address ->
-                            finding(address, ways.getOrDefault(address, NONE), answers, inquiry.failure(address)))
+                    .map(address -> finding(address, ways.getOrDefault(address, NONE), answers, inquiry))
                     .toList();
         }
     }
@@ -113,8 +112,7 @@ final class WireProbe implements LifeProbe {
         return ways;
     }
 
-    private Finding finding(
-            InetAddress address, Way way, Map<InetAddress, Set<String>> answers, Optional<String> failure) {
+    private Finding finding(InetAddress address, Way way, Map<InetAddress, Set<String>> answers, Inquiry inquiry) {
         if (way.own()) {
             return unasked(
                     address, Optional.empty(), "is a local address of this appliance, so a response proves nothing");
@@ -135,20 +133,23 @@ final class WireProbe implements LifeProbe {
                     name,
                     true,
                     true,
+                    inquiry.hasEchoed(address),
                     overheard.since(address),
                     asked + nic.name() + ": " + String.join(", ", heard));
         }
+        Optional<String> failure = inquiry.failure(address);
         // A probe that could not be sent proves nothing, so report it like a missing carrier.
         return new Finding(
                 address,
                 name,
                 failure.isEmpty(),
                 false,
+                false,
                 overheard.since(address),
                 asked + nic.name() + ": " + failure.orElse("no response to 3 probes in 300 ms"));
     }
 
     private static Finding unasked(InetAddress address, Optional<String> device, String why) {
-        return new Finding(address, device, false, false, Optional.empty(), why);
+        return new Finding(address, device, false, false, false, Optional.empty(), why);
     }
 }

@@ -134,6 +134,18 @@ class WireTest extends Sandbox {
     }
 
     @Test
+    void tellsAnEchoFromAnArpReply() throws Exception {
+        assertThat(lan.probeFromB(Optional.empty(), "10.77.0.1").get(0).echoed())
+                .isTrue();
+
+        run(in(lan.client), "sh", "-c", "echo 1 >/proc/sys/net/ipv4/icmp_echo_ignore_all");
+
+        LifeProbe.Finding found = lan.probeFromB(Optional.empty(), "10.77.0.1").get(0);
+        assertThat(found.answered()).isTrue();
+        assertThat(found.echoed()).isFalse();
+    }
+
+    @Test
     void probesARoutedAddressByIcmpEcho() throws Exception {
         ip(lan.client, "addr add 192.0.2.1/32 dev lo");
         ip(lan.b, "route add 192.0.2.0/24 via 10.77.0.1");
