@@ -201,6 +201,11 @@ final class FakeHost implements Host {
     }
 
     @Override
+    public void pause(GroupDefinition group, boolean paused, Call call) {
+        // These tests cut no appliance off.
+    }
+
+    @Override
     public Map<String, Long> accounts(Set<String> names, Call call) {
         return Map.of();
     }

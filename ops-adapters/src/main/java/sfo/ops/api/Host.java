@@ -272,6 +272,12 @@ public interface Host {
     void passUntil(GroupDefinition group, long nanos, Call call) throws HostException;
 
     /**
+     * Stops or continues all that the group's failover interfaces send, without ending a connection. A pause outlasts this
+     * process, and ends with the interface.
+     */
+    void pause(GroupDefinition group, boolean paused, Call call) throws HostException;
+
+    /**
      * The lines of the host's boot configuration (fstab, enabled units, network settings) that would also start these
      * volumes or addresses, each as {@code file:line: text}.
      *

@@ -70,6 +70,11 @@ public final class NoHost implements Host {
     }
 
     @Override
+    public void pause(GroupDefinition group, boolean paused, Call call) throws HostException {
+        throw new HostException(WHY);
+    }
+
+    @Override
     public List<String> startedAtBoot(List<String> volumesAndAddresses, Map<String, String> pools) {
         return List.of();
     }

@@ -323,6 +323,11 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         change(() -> Leases.renew(world, appliance, group.name(), nanos));
     }
 
+    @Override
+    public void pause(GroupDefinition group, boolean paused, Call call) throws HostException {
+        change(() -> NetworkAdapters.pause(world, appliance, group.name(), paused));
+    }
+
     /** The end of the group's lease; already expired if it was never renewed. */
     long passesUntil(String group) {
         return until.getOrDefault(group, System.nanoTime());

@@ -672,6 +672,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     }
 
     @Override
+    public void pause(GroupDefinition group, boolean paused, Call call) throws HostException {
+        network.pause(group, paused, call);
+    }
+
+    @Override
     public List<String> startedAtBoot(List<String> volumesAndAddresses, Map<String, String> pools)
             throws HostException {
         return new StartedAtBoot(Path.of("/")).lines(volumesAndAddresses, pools);
