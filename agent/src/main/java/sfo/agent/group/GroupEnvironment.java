@@ -10,6 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner;
+import sfo.agent.repair.ReplicaRepairs;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.tiebreaker.Tiebreakers;
 import sfo.config.load.Settings;
@@ -40,6 +41,7 @@ public record GroupEnvironment(
         Supplier<Map<Path, Instant>> expiries,
         Reserve reserve,
         ReplicaChecksums checksums,
+        ReplicaRepairs repairs,
         Tiebreakers tiebreakers) {
 
     public interface Reserve {

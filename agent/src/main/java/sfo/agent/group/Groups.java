@@ -141,12 +141,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                 around.settings().peers(),
                                 around.peers()::isSilent,
                                 around.host().serviceRuns(),
-                                new ReplicaComparer(
-                                        around.self(),
-                                        around.host().mirror()::state,
-                                        around.host().mirror()::sums,
-                                        around.checksums(),
-                                        around.host().mirror()::verification),
+                                ReplicaComparer.of(
+                                        around.self(), around.host().mirror(), around.checksums(), around.repairs()),
                                 Clock.systemUTC()),
                         "services");
         this.ticker = context.spawn(Ticker.create(), "ticker");

@@ -26,6 +26,8 @@ import sfo.agent.membership.Detour;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
 import sfo.agent.membership.PeerEndpoint;
+import sfo.agent.repair.RepairTimer;
+import sfo.agent.repair.ReplicaRepairs;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Stopping;
@@ -59,6 +61,8 @@ public final class GroupsPart implements Part {
     private volatile @Nullable Detour detour;
     private volatile @Nullable Tiebreakers tiebreakers;
     private volatile @Nullable ReplicaChecksums checksums;
+    private volatile @Nullable ReplicaRepairs repairs;
+    private volatile @Nullable RepairTimer repairTimer;
     private volatile @Nullable ActorRef<Object> groups;
     private volatile @Nullable ActorRef<Backups.Command> backups;
 
@@ -130,13 +134,30 @@ public final class GroupsPart implements Part {
         detour = opened;
         tiebreakers = new Tiebreakers(agent::settings, agent::helloClient);
         checksums = new ReplicaChecksums(agent.settings().appliance(), new ToPeers(agent, opened)::tell);
+        ReplicaRepairs blocks = new ReplicaRepairs(agent::settings, agent::helloClient, host().mirror());
+        repairs = blocks;
+        ReplicaComparer comparer =
+                ReplicaComparer.of(agent.settings().appliance(), host().mirror(), checksums(), blocks);
+        RepairTimer timer =
+                new RepairTimer(blocks, this::served, (group, volume) -> comparer.screenHeld(group, volume, () -> {}));
+        repairTimer = timer;
+        timer.start();
     }
 
     @Override
     public List<PeerEndpoint<?>> endpoints() {
         return Stream.concat(
-                        Stream.of(requireStarted(detour).endpoint(this::relayed)),
+                        Stream.of(
+                                requireStarted(detour).endpoint(this::relayed),
+                                requireStarted(repairs).endpoint(this::definition)),
                         tiebreakers().endpoints(this::definition).stream())
+                .toList();
+    }
+
+    private List<GroupDefinition> served() {
+        return claims.values().stream()
+                .filter(Hello.GroupClaim::servedHere)
+                .flatMap(claim -> definition(claim.group()).stream())
                 .toList();
     }
 
@@ -176,6 +197,7 @@ public final class GroupsPart implements Part {
                 agent.credentials()::expiries,
                 agent::makeRoom,
                 checksums(),
+                requireStarted(repairs),
                 tiebreakers());
         groups = context.spawn(Groups.create(around), Groups.NAME);
         // Avoid adding the listener twice: an earlier actor system may have registered it.
@@ -239,6 +261,7 @@ public final class GroupsPart implements Part {
 
     @Override
     public void close() {
+        Optional.ofNullable(repairTimer).ifPresent(RepairTimer::close);
         try {
             runner.stopGroupsAtShutdown();
         } finally {

@@ -1,10 +1,12 @@
 package sfo.agent.group;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.rules.member.core.Link;
 import sfo.agent.rules.member.replication.MirrorInput;
@@ -14,6 +16,8 @@ import sfo.agent.rules.progress.ProgressRules;
 import sfo.agent.runtime.KeepAlive;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.DaemonThreads;
+import sfo.ops.volume.Comparison;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
@@ -26,6 +30,7 @@ final class MirrorTasks {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Duration BEGIN_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(3);
+    private static final Executor REPORTS = DaemonThreads.pool("overwritten-blocks");
 
     private final GroupEnvironment around;
 
@@ -161,6 +166,14 @@ final class MirrorTasks {
             @Override
             public List<Long> sums(long first, int count) throws HostException {
                 return around.checksums().need(opened.from(), opened.group(), volume, first, count);
+            }
+
+            @Override
+            public Comparison.Screen screen(Instant behindSince) throws HostException {
+                return around.repairs()
+                        .of(opened.group(), volume, opened.from())
+                        .map(repair -> repair.screen(Optional.of(behindSince), REPORTS))
+                        .orElse(Comparison.Screen.NONE);
             }
         };
     }

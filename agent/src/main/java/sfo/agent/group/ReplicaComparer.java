@@ -7,7 +7,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import sfo.agent.repair.ReplicaRepairs;
 import sfo.agent.rules.readiness.ComparisonRules;
 import sfo.agent.rules.readiness.ComparisonRules.Look;
 import sfo.agent.rules.readiness.ComparisonRules.Verdict;
@@ -15,7 +17,9 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ProgressWatch;
 import sfo.ops.volume.Comparison;
+import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.repair.VolumeRepair;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Timings;
@@ -59,17 +63,42 @@ final class ReplicaComparer {
         void check() throws HostException;
     }
 
+    /** {@link ReplicaRepairs#of}. */
+    @FunctionalInterface
+    interface Repairs {
+        Optional<VolumeRepair> of(String group, Volume volume, String other) throws HostException;
+    }
+
+    @FunctionalInterface
+    interface Scrub {
+        String run() throws HostException;
+    }
+
+    /** Receives a piece that differs or keeps changing, and returns whether to go on. */
+    private interface Found {
+        boolean accept(Range piece, Verdict verdict) throws HostException;
+    }
+
+    /** A scrub and the timer may both find the same marks. These locks make the second wait for the first. */
+    private static final Map<String, Object> SCREENING = new ConcurrentHashMap<>();
+
     private final String self;
     private final State state;
     private final Sums sums;
     private final PeerSums peer;
     private final Verifications verifications;
+    private final Repairs repairs;
 
-    ReplicaComparer(String self, State state, Sums sums, PeerSums peer) {
-        this(self, state, sums, peer, (group, volume) -> Optional.empty());
+    static ReplicaComparer of(String self, Mirror mirror, PeerSums peer, ReplicaRepairs repairs) {
+        return new ReplicaComparer(self, mirror::state, mirror::sums, peer, mirror::verification, repairs::of);
     }
 
-    ReplicaComparer(String self, State state, Sums sums, PeerSums peer, Verifications verifications) {
+    ReplicaComparer(String self, State state, Sums sums, PeerSums peer) {
+        this(self, state, sums, peer, (group, volume) -> Optional.empty(), (group, volume, other) -> Optional.empty());
+    }
+
+    ReplicaComparer(String self, State state, Sums sums, PeerSums peer, Verifications verifications, Repairs repairs) {
+        this.repairs = repairs;
         this.verifications = verifications;
         this.self = self;
         this.state = state;
@@ -85,25 +114,94 @@ final class ReplicaComparer {
         return state.of(group, volume, Call.within(LIMIT));
     }
 
-    /** @throws HostException if the replicas differ or cannot be compared */
-    String compare(GroupDefinition group, Volume volume, GoOn goOn) throws HostException {
-        String other = group.peersOf(self, volume).stream()
+    private String other(GroupDefinition group, Volume volume) throws HostException {
+        return group.peersOf(self, volume).stream()
                 .findFirst()
                 .orElseThrow(() -> new HostException("volume " + volume.name() + " has no replica on another member"));
+    }
+
+    /**
+     * Runs the file system's own scrub. If that fails, repairs the local disk from the replica and runs it again, so the
+     * file system confirms the repair.
+     */
+    String scrub(GroupDefinition group, Volume volume, Scrub scrub, GoOn goOn) throws HostException {
+        Optional<String> other = group.peersOf(self, volume).stream().findFirst();
+        Optional<VolumeRepair> repair =
+                other.isEmpty() ? Optional.empty() : repairs.of(group.name(), volume, other.get());
+        if (repair.isEmpty()) {
+            return scrub.run();
+        }
+        long before = repair.get().repairedBlocks();
+        try {
+            return scrub.run();
+        } catch (HostException e) {
+            goOn.check();
+            if (!repair.get().sweep(goOn::check)) {
+                throw e;
+            }
+        }
+        repair.get().requireUndamaged();
+        return scrub.run() + repaired(repair, before);
+    }
+
+    private static String repaired(Optional<VolumeRepair> repair, long before) throws HostException {
+        long blocks = repair.isEmpty() ? 0 : repair.get().repairedBlocks() - before;
+        return blocks <= 0
+                ? ""
+                : ", after repairing " + blocks + (blocks == 1 ? " block" : " blocks") + " from the other copy";
+    }
+
+    /** @throws HostException if the replicas differ where no checksum decides, or cannot be compared */
+    String compare(GroupDefinition group, Volume volume, GoOn goOn) throws HostException {
+        String other = other(group, volume);
         Optional<Comparison.OnlineVerification> own = verifications.of(group.name(), volume);
         if (own.isPresent()) {
-            return verify(own.get(), group.name(), volume, other, goOn);
+            return verify(own.get(), group, volume, other, goOn);
         }
+        Optional<VolumeRepair> repair = repairs.of(group.name(), volume, other);
+        long before = repair.isEmpty() ? 0 : repair.get().repairedBlocks();
+        List<Range> different = new ArrayList<>();
+        long[] restless = {0};
+        long pieces = walk(other, group, volume, goOn, (piece, verdict) -> {
+            if (verdict == Verdict.RESTLESS) {
+                restless[0]++;
+            } else if (repair.isEmpty()
+                    || !repair.get().repairBothCopies(piece, goOn::check)
+                    || stillDiffers(other, group, volume, piece, goOn)) {
+                different.add(piece);
+            }
+            return different.size() < ComparisonRules.ENOUGH;
+        });
+        if (!different.isEmpty()) {
+            throw new HostException(ComparisonRules.damage(
+                    volume.name(),
+                    self,
+                    other,
+                    different.stream().map(Range::at).toList(),
+                    repair.map(it -> it.differingFiles(different)).orElse("")));
+        }
+        return "identical on " + self + " and " + other + " (checksums of " + pieces + " chunks compared)"
+                + (restless[0] == 0 ? "" : ", except for " + restless[0] + " that kept changing")
+                + repaired(repair, before);
+    }
+
+    private boolean stillDiffers(String other, GroupDefinition group, Volume volume, Range piece, GoOn goOn)
+            throws HostException {
+        Map<Long, List<Look>> unequal = new TreeMap<>(Map.of(piece.at() / Mirror.PIECE, new ArrayList<>()));
+        return !settle(other, group, volume, unequal, goOn, (same, verdict) -> verdict != Verdict.DIFFERENT);
+    }
+
+    /** Compares the pieces in order, and returns their number. */
+    private long walk(String other, GroupDefinition group, Volume volume, GoOn goOn, Found found) throws HostException {
         String link = state(group.name(), volume).link();
         Map<Long, List<Look>> unequal = new TreeMap<>();
-        List<Long> different = new ArrayList<>();
-        long restless = 0;
         long first = 0;
         boolean more = true;
-        while (more && different.size() < ComparisonRules.ENOUGH) {
+        while (more) {
             goOn.check();
             long begun = System.nanoTime();
             List<Look> readings = readChecksums(other, group, volume, first, AT_ONCE);
+            long took = System.nanoTime() - begun;
             for (int i = 0; i < readings.size(); i++) {
                 if (ComparisonRules.verdict(volume.mode(), readings.subList(i, i + 1)) != Verdict.EQUAL) {
                     unequal.put(first + i, new ArrayList<>(readings.subList(i, i + 1)));
@@ -112,31 +210,57 @@ final class ReplicaComparer {
             first += readings.size();
             more = readings.size() == AT_ONCE;
             if (unequal.size() >= UNEQUAL || !more) {
-                restless += settle(other, group, volume, unequal, different, goOn);
+                more &= settle(other, group, volume, unequal, goOn, found);
             }
             // Pause for as long as the batch took, so that clients get half of the disks' time.
-            LockSupport.parkNanos(System.nanoTime() - begun);
+            LockSupport.parkNanos(took);
         }
         MirrorState now = state(group.name(), volume);
         if (!ComparisonRules.comparable(now) || !now.link().equals(link)) {
             throw new HostException("the mirror of volume " + volume.name()
                     + " was interrupted while the replicas were being compared; see: sfo cdp show " + volume.name());
         }
-        if (!different.isEmpty()) {
-            throw new HostException(ComparisonRules.damage(volume.name(), self, other, different));
+        return first;
+    }
+
+    /**
+     * Screens the blocks that the engine's own verification has marked, if any, and then lets the engine copy them. The
+     * engine does not tell which blocks they are, so both disks are read again.
+     */
+    void screenHeld(GroupDefinition group, Volume volume, GoOn goOn) throws HostException {
+        Optional<Comparison.OnlineVerification> own = verifications.of(group.name(), volume);
+        synchronized (SCREENING.computeIfAbsent(self + "/" + group.name() + "/" + volume.name(), any -> new Object())) {
+            long held = own.map(Comparison.OnlineVerification::held).orElse(0L);
+            if (held == 0) {
+                return;
+            }
+            String other = other(group, volume);
+            VolumeRepair repair = repairs.of(group.name(), volume, other)
+                    .orElseThrow(() -> new HostException("volume " + volume.name() + " has no usable disk on " + self));
+            Comparison.Screen screen = repair.screen(Optional.empty(), Runnable::run);
+            try {
+                walk(other, group, volume, goOn, (piece, verdict) -> {
+                    // This also reports the replica's damaged blocks, which the copy would repair silently.
+                    repair.repairBothCopies(piece, goOn::check);
+                    screen.beforeOverwrite(piece, goOn::check);
+                    return true;
+                });
+                own.orElseThrow().release(held);
+            } finally {
+                screen.close();
+            }
         }
-        return "identical on " + self + " and " + other + " (checksums of " + first + " chunks compared)"
-                + (restless == 0 ? "" : ", except for " + restless + " that kept changing");
     }
 
     /** Uses the engine's own verification. The engine repairs any differences by reconnecting. */
     private String verify(
-            Comparison.OnlineVerification verification, String group, Volume volume, String other, GoOn goOn)
+            Comparison.OnlineVerification verification, GroupDefinition group, Volume volume, String other, GoOn goOn)
             throws HostException {
         long differing = verification.run(goOn::check);
         if (differing == 0) {
             return "identical on " + self + " and " + other + " (verified by DRBD)";
         }
+        screenHeld(group, volume, goOn);
         ProgressWatch patience = Call.within(REPAIR_LIMIT).watch();
         long behind = differing;
         MirrorState now;
@@ -144,29 +268,23 @@ final class ReplicaComparer {
             goOn.check();
             patience.check("copying the blocks that differ to " + other);
             LockSupport.parkNanos(PAUSE.toNanos());
-            now = state(group, volume);
+            now = state(group.name(), volume);
             if (now.bytesBehind() < behind) {
                 patience.onProgress();
             }
             behind = now.bytesBehind();
         } while (now.sync() != MirrorState.Sync.REPLICATING || now.bytesBehind() > 0);
-        return (differing >> 10) + " KiB differed between " + self + " and " + other + ", and were copied from " + self
-                + "; check both disks";
+        return (differing >> 10) + " KiB differed between " + self + " and " + other
+                + ", and are now identical; for the disk and the files, see: sfo status " + group.name();
     }
 
     /**
-     * Rereads each mismatching piece until the result is conclusive, and then removes it from the list. Returns the
-     * number of pieces that never stopped changing.
+     * Rereads each mismatching piece until the result is conclusive, and then removes it from the list. Returns false if
+     * {@code found} has ended the comparison.
      */
-    private long settle(
-            String other,
-            GroupDefinition group,
-            Volume volume,
-            Map<Long, List<Look>> unequal,
-            List<Long> different,
-            GoOn goOn)
+    private boolean settle(
+            String other, GroupDefinition group, Volume volume, Map<Long, List<Look>> unequal, GoOn goOn, Found found)
             throws HostException {
-        long restless = 0;
         while (!unequal.isEmpty()) {
             LockSupport.parkNanos(PAUSE.toNanos());
             for (Long piece : List.copyOf(unequal.keySet())) {
@@ -174,16 +292,17 @@ final class ReplicaComparer {
                 List<Look> readings = Objects.requireNonNull(unequal.get(piece));
                 readings.addAll(readChecksums(other, group, volume, piece, 1));
                 Verdict verdict = ComparisonRules.verdict(volume.mode(), readings);
-                if (verdict == Verdict.DIFFERENT) {
-                    different.add(piece * Mirror.PIECE);
-                }
-                restless += verdict == Verdict.RESTLESS ? 1 : 0;
                 if (verdict != Verdict.LOOK_AGAIN) {
                     unequal.remove(piece);
+                    long at = piece * Mirror.PIECE;
+                    if (verdict != Verdict.EQUAL
+                            && !found.accept(new Range(at, Math.min(Mirror.PIECE, volume.bytes() - at)), verdict)) {
+                        return false;
+                    }
                 }
             }
         }
-        return restless;
+        return true;
     }
 
     private List<Look> readChecksums(String other, GroupDefinition group, Volume volume, long first, int count)

@@ -226,9 +226,12 @@ final class ServiceRunner {
             // Skip the comparison, because a snapshot replica has its own checksums.
             return host.scrub(group.name(), service, runCall());
         }
-        String own = AutoRules.hasChecksums(volume) ? host.scrub(group.name(), service, runCall()) + "; " : "";
+        ReplicaComparer.GoOn goOn = () -> host.needAllowed(group.name(), service);
+        String own = AutoRules.hasChecksums(volume)
+                ? sides.scrub(group, volume, () -> host.scrub(group.name(), service, runCall()), goOn) + "; "
+                : "";
         if (sides.comparable(group.name(), volume)) {
-            return own + sides.compare(group, volume, () -> host.needAllowed(group.name(), service));
+            return own + sides.compare(group, volume, goOn);
         }
         String not = "the replicas were not compared: the standby's replica is not up to date; see: sfo cdp show "
                 + volume.name();

@@ -22,7 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner;
+import sfo.agent.membership.HelloClient;
+import sfo.agent.repair.ReplicaRepairs;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
@@ -101,6 +104,9 @@ final class InProcessAgents implements AutoCloseable {
         hosts.add(host);
         StepRunner runner = new StepRunner(host);
         runners.put(appliance, runner);
+        Supplier<HelloClient> noHellos = () -> {
+            throw new IllegalStateException("these agents have no hello endpoint");
+        };
         GroupEnvironment environment = new GroupEnvironment(
                 settings(appliance),
                 host.bootIdentity().orElseThrow(),
@@ -138,9 +144,8 @@ final class InProcessAgents implements AutoCloseable {
                 Map::of,
                 () -> CompletableFuture.completedFuture(null),
                 checksums(appliance),
-                new Tiebreakers(() -> settings(appliance), () -> {
-                    throw new IllegalStateException("these agents have no hello endpoint");
-                }));
+                new ReplicaRepairs(() -> settings(appliance), noHellos, host.mirror()),
+                new Tiebreakers(() -> settings(appliance), noHellos));
         agents.put(appliance, kit(appliance).spawn(Groups.create(environment)));
     }
 

@@ -2,17 +2,21 @@ package sfo.ops.linux;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.Comparison;
 import sfo.ops.volume.disk.StorageLayers;
 import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.repair.RepairLog;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -20,8 +24,8 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
 /**
- * Reports degraded RAID and ignored flushes below a group's volumes on this appliance. Neither is a fault of the health
- * probes, so neither starts a handover. Also closes the backing files that it finds to local accounts.
+ * Reports degraded RAID, damaged blocks and ignored flushes below a group's volumes on this appliance. None is a fault of the health
+ * probes, so none starts a handover. Also closes the backing files that it finds to local accounts.
  */
 final class LayerFindings {
     private static final Duration REFRESH = Duration.ofSeconds(10);
@@ -56,8 +60,21 @@ final class LayerFindings {
             probe.start(REFRESH, () -> inspect(key));
             probe.await(call.left());
             found.addAll(probe.result());
+            damage(key).forEach(reason -> found.add(reason.about("volume:" + key.volume.name())));
         }
         return found;
+    }
+
+    /** Reads only a small file, so it is always current. */
+    private List<Reason> damage(Key key) {
+        try {
+            Optional<Comparison.LocalCopy> copy = backEnds.localCopy(key.group, key.volume);
+            return copy.isEmpty() ? List.of() : new RepairLog(copy.get()).findings(self, key.served, Instant.now());
+        } catch (HostException e) {
+            return List.of(ReasonCode.VOLUME_UNCHECKED.warns(
+                    "the repairs of volume " + key.group + "/" + key.volume.name() + " on " + self + " are unknown",
+                    String.valueOf(e.getMessage())));
+        }
     }
 
     private List<Reason> inspect(Key key) {

@@ -30,6 +30,7 @@ import sfo.ops.volume.fs.FileSystemGrowth;
 import sfo.ops.volume.qemu.QemuGrowth;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.qemu.ReplicaCopy;
+import sfo.ops.volume.repair.RepairLog;
 import sfo.ops.volume.sendreceive.SnapshotMirror;
 import sfo.ops.volume.shared.SharedDisk;
 import sfo.ops.volume.shared.SharedDiskSize;
@@ -203,6 +204,12 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     @Override
+    public Optional<LocalCopy> localCopy(String group, Volume volume) throws HostException {
+        Volume running = running(group, volume);
+        return of(running).localCopy(group, running);
+    }
+
+    @Override
     public Adapter<Resource.PrimaryVolume> primary() {
         return new Each<>(
                 own.primary(),
@@ -363,7 +370,11 @@ public final class VolumeBackEnds implements Mirror {
     @Override
     public void destroy(String group, Volume volume, Call call) throws HostException {
         Volume running = running(group, volume);
+        Optional<LocalCopy> copy = localCopy(group, volume);
         of(running).destroy(group, running, call);
+        if (copy.isPresent()) {
+            new RepairLog(copy.get()).forget();
+        }
         growth.forget(group, volume);
     }
 

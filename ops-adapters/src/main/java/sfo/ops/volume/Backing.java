@@ -36,6 +36,8 @@ public record Backing(Path path, Volume volume) {
     private static final int S_IFMT = 0xF000;
     private static final int S_IFBLK = 0x6000;
 
+    private static final ThreadLocal<ByteBuffer> BUFFER = ThreadLocal.withInitial(() -> ByteBuffer.allocate(0));
+
     private static final long HOLE_CHECKSUM = sum(ByteBuffer.allocate(Mirror.PIECE));
 
     /** @throws HostException unless the path names a file, a block device that is large enough, or a place for a new file */
@@ -248,6 +250,53 @@ public record Backing(Path path, Volume volume) {
             throw new HostException("cannot read " + path + ": " + e.getMessage(), e);
         }
         return sums;
+    }
+
+    /** Reads whole blocks, bypassing the cache if possible. Returns empty if the disk fails the read. */
+    public Optional<byte[]> read(long at, int bytes) throws HostException {
+        try (FileChannel channel = open()) {
+            ByteBuffer buffer = aligned(bytes);
+            try {
+                while (buffer.position() < bytes) {
+                    if (channel.read(buffer, at + buffer.position()) < 0) {
+                        return Optional.empty();
+                    }
+                }
+            } catch (IOException e) {
+                if (e.getClass() != IOException.class || at % BLOCK != 0) {
+                    throw e;
+                }
+                return Optional.empty();
+            }
+            byte[] content = new byte[bytes];
+            buffer.get(0, content);
+            return Optional.of(content);
+        } catch (IOException e) {
+            throw new HostException("cannot read " + path + ": " + e, e);
+        }
+    }
+
+    /** Writes whole blocks durably. A mounted file is read through its cache, and a mounted device is not. */
+    public void write(long at, byte[] content) throws HostException {
+        Set<OpenOption> options = new HashSet<>(Set.of(StandardOpenOption.WRITE, StandardOpenOption.DSYNC));
+        direct().filter(any -> isDevice()).ifPresent(options::add);
+        try (FileChannel channel = FileChannel.open(path, options)) {
+            ByteBuffer buffer = aligned(content.length).put(content).flip();
+            while (buffer.hasRemaining()) {
+                channel.write(buffer, at + buffer.position());
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot write to " + path + ": " + e, e);
+        }
+    }
+
+    /** This thread's buffer for direct I/O. It is reused, because only a garbage collection frees native memory. */
+    private static ByteBuffer aligned(int bytes) {
+        int size = (bytes + BLOCK - 1) / BLOCK * BLOCK;
+        if (BUFFER.get().capacity() < size) {
+            BUFFER.set(ByteBuffer.allocateDirect(size + BLOCK).alignedSlice(BLOCK));
+        }
+        return BUFFER.get().clear().limit(size);
     }
 
     /**

@@ -1,5 +1,6 @@
 package sfo.ops.volume;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -80,6 +81,15 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
         /** Fetches the replica's {@link Mirror#sums}. If they are unavailable, the whole volume is copied. */
         default List<Long> sums(long first, int count) throws HostException {
             throw new HostException("the replica does not provide checksums of its disk");
+        }
+
+        /**
+         * Returns the screen for one comparison.
+         *
+         * @param behindSince since when the replica has missed writes
+         */
+        default Screen screen(Instant behindSince) throws HostException {
+            return Screen.NONE;
         }
     }
 

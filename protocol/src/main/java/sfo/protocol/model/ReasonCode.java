@@ -219,6 +219,21 @@ public enum ReasonCode {
             "A disk of the active appliance has failed some reads or writes",
             "Move the group, and [replace or test the disk](../operate/runbook.md#a-disk-has-failed)",
             Weight.WARNS),
+    BLOCKS_REPAIRED(
+            Area.STORAGE,
+            "A disk returned damaged blocks, which were [repaired](../storage/self-healing.md) from the other copy",
+            "Test or replace the disk",
+            Weight.WARNS),
+    BLOCKS_OVERWRITTEN(
+            Area.STORAGE,
+            "The copies differed where no checksum can decide, and the replica's blocks were [saved and overwritten](../storage/self-healing.md#without-checksums)",
+            "Check the files that the finding names, and both disks",
+            Weight.WARNS),
+    FILES_DAMAGED(
+            Area.STORAGE,
+            "A volume has [damaged blocks](../storage/self-healing.md#if-both-copies-are-bad) that are not repaired",
+            "Make the standby reachable. If it has no good copy, restore the files that the finding names",
+            Weight.WARNS),
     VOLUME_UNWRITABLE(
             Area.STORAGE,
             "Clients cannot create files on a volume or in a share",

@@ -19,6 +19,7 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.OtherCopies;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.ServerSettings;
+import sfo.protocol.peer.BlockRequest;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.MirrorMessage;
 import sfo.protocol.plan.Resource;
@@ -38,6 +39,7 @@ final class StoredProtection {
                 .withUnits(List.of("postgresql@15-main.service"));
         ServerSettings settings = new ServerSettings(true, 30);
         Map<String, Object> all = new TreeMap<>(ofTheVote());
+        all.put("block-request", new BlockRequest("files", "tank", 1L << 32, 4096));
         all.put(
                 "mirror-message.destroy-replica.claimed",
                 new MirrorMessage.DestroyReplica(

@@ -29,6 +29,9 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
          */
         SERVICE_OVERDUE(40),
         RAID_DEGRADED(0),
+        BLOCKS_REPAIRED(0),
+        BLOCKS_OVERWRITTEN(0),
+        FILES_DAMAGED(0),
         DRILL_FAILED(0),
         AUTO_FAILOVER_STOPPED(0),
         AUTO_FAILOVER_UNAVAILABLE(30),

@@ -110,6 +110,30 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                                 "no peer has the newest config backup with group %s",
                                 "sfo status")
                         .ifPresent(alerts::add);
+                found(
+                                group,
+                                ReasonCode.BLOCKS_REPAIRED,
+                                Kind.BLOCKS_REPAIRED,
+                                Severity.WARNING,
+                                "a disk of group %s returned damaged blocks, which were repaired",
+                                "sfo status")
+                        .ifPresent(alerts::add);
+                found(
+                                group,
+                                ReasonCode.BLOCKS_OVERWRITTEN,
+                                Kind.BLOCKS_OVERWRITTEN,
+                                Severity.WARNING,
+                                "the copies of a volume of group %s differed",
+                                "sfo status")
+                        .ifPresent(alerts::add);
+                found(
+                                group,
+                                ReasonCode.FILES_DAMAGED,
+                                Kind.FILES_DAMAGED,
+                                Severity.CRITICAL,
+                                "a volume of group %s has damaged blocks",
+                                "sfo status")
+                        .ifPresent(alerts::add);
                 if (isStandby(seen, group)
                         && !group.definition().isSpare(seen.status().appliance())) {
                     notReady(seen, group).ifPresent(alerts::add);

@@ -54,12 +54,16 @@ public final class ComparisonRules {
         return state.role() == Role.PRIMARY && state.sync() == Sync.REPLICATING;
     }
 
-    /** @param different the byte offsets of the differing pieces, in ascending order */
-    public static String damage(String volume, String here, String there, List<Long> different) {
+    /**
+     * @param different the byte offsets of the differing pieces, in ascending order
+     * @param files lists the files that differ; empty if none is known
+     */
+    public static String damage(String volume, String here, String there, List<Long> different, String files) {
         String at = different.stream().limit(5).map(String::valueOf).collect(Collectors.joining(", "));
         return "volume " + volume + " differs between " + here + " and " + there + ": "
                 + (different.size() < ENOUGH ? "" : "at least ") + different.size() + " blocks differ, at byte " + at
-                + (different.size() > 5 ? ", …" : "") + "; if a file system check shows that the data on " + here
+                + (different.size() > 5 ? ", …" : "") + (files.isEmpty() ? "" : "; files: " + files)
+                + "; if a file system check shows that the data on " + here
                 + " is correct, run: sfo cdp resync " + volume;
     }
 }

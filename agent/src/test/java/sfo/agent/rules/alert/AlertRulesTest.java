@@ -156,6 +156,17 @@ class AlertRulesTest {
     }
 
     @Test
+    void damagedBlocksRaiseAnAlertThatIsCriticalUnlessTheyWereRepaired() {
+        self = "a";
+        reasons = reason("BLOCKS-REPAIRED", Reason.Weight.WARNS);
+        assertThat(only(Kind.BLOCKS_REPAIRED).severity()).isEqualTo(Alert.Severity.WARNING);
+        reasons = reason("BLOCKS-OVERWRITTEN", Reason.Weight.WARNS);
+        assertThat(only(Kind.BLOCKS_OVERWRITTEN).severity()).isEqualTo(Alert.Severity.WARNING);
+        reasons = reason("FILES-DAMAGED", Reason.Weight.WARNS);
+        assertThat(only(Kind.FILES_DAMAGED).severity()).isEqualTo(Alert.Severity.CRITICAL);
+    }
+
+    @Test
     void theActiveApplianceReportsAnUndeliveredBackupAndEveryMemberItsDegradedRaid() {
         reasons = reason("RAID-DEGRADED", Reason.Weight.WARNS);
         assertThat(only(Kind.RAID_DEGRADED).subject()).isEqualTo("files");

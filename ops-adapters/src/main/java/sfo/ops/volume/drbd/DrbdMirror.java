@@ -28,6 +28,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.exec.Tools;
+import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
@@ -228,6 +229,23 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     @Override
     public Optional<OnlineVerification> verification(String group, Volume volume) {
         return volume.managedDrbd().map(managed -> new DrbdVerification(side(group, volume.name()), volume));
+    }
+
+    @Override
+    public Optional<LocalCopy> localCopy(String group, Volume volume) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        Optional<Path> disk = side.backing(volume);
+        // A primary without its disk is served from the replica, so its own copy is stale.
+        if (disk.isEmpty()
+                || side.file.record().isEmpty()
+                || side.reported
+                        .filter(now -> now.isPrimary() && !now.isConsistent())
+                        .isPresent()) {
+            return Optional.empty();
+        }
+        Path device = managedDevice(volume);
+        var freeze = new FileSystemFreeze(side.freeze(), () -> device);
+        return Optional.of(new LocalCopy(new Backing(disk.get(), volume), device, freeze, side.file));
     }
 
     @Override

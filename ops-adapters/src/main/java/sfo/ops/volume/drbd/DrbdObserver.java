@@ -73,6 +73,9 @@ record DrbdObserver(DrbdVolume side) {
         Volume volume = facts.volume();
         DrbdStatus now = facts.status().orElseThrow();
         side.interrupted |= !now.isEqual();
+        if (DrbdVerification.marked(side, now) == 0) {
+            side.screened = 0;
+        }
         if (now.isVerifying()) {
             side.mayHaveVerified = true;
         } else if (side.mayHaveVerified && !side.verifying) {
@@ -96,9 +99,10 @@ record DrbdObserver(DrbdVolume side) {
         return armed || moved || verifies || repairs;
     }
 
-    /** Whether a finished verification has marked blocks as out of sync. */
+    /** Whether a finished verification has marked blocks as out of sync, and they may be copied. */
     private boolean hasDifferences(DrbdStatus now) {
-        return !side.verifying && now.isEqual() && !now.isVerifying() && now.outOfSync() > 0;
+        long marked = DrbdVerification.marked(side, now);
+        return marked > 0 && marked <= side.screened;
     }
 
     /**

@@ -10,7 +10,7 @@ import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.protocol.model.Volume;
 
 /**
- * DRBD's online verify. It marks the blocks that differ, so that they are copied to the replica afterwards. The
+ * DRBD's online verify. It marks the blocks that differ, which are copied to the replica once they are released. The
  * checksum algorithm is set only during the verification, because DRBD refuses to connect to a peer whose resource file
  * names a different algorithm or no algorithm.
  */
@@ -31,6 +31,28 @@ record DrbdVerification(DrbdVolume side, Volume volume) implements Comparison.On
             return now.outOfSync();
         } finally {
             end();
+        }
+    }
+
+    static long marked(DrbdVolume side, DrbdStatus now) {
+        return !side.verifying && now.isEqual() && !now.isVerifying() ? now.outOfSync() : 0;
+    }
+
+    @Override
+    public long held() {
+        return side.reported
+                .filter(DrbdStatus::isPrimary)
+                .map(now -> marked(side, now))
+                .filter(marked -> marked > side.screened)
+                .orElse(0L);
+    }
+
+    @Override
+    public void release(long bytes) {
+        synchronized (side) {
+            side.screened = bytes;
+            side.withdrawOffer();
+            side.looked = Optional.empty();
         }
     }
 

@@ -70,11 +70,14 @@ final class DrbdVolume {
     volatile Optional<DrbdStatus> reported = Optional.empty();
 
     /** Whether this agent is waiting for an online verify. */
-    boolean verifying;
+    volatile boolean verifying;
     /** Whether the link was lost during the online verify. */
     boolean interrupted;
     /** Whether a verification's checksum algorithm may still be set on the connection. */
     boolean mayHaveVerified = true;
+
+    /** How many bytes that a verification has marked may be copied, because they have been screened. */
+    volatile long screened;
 
     /** Whether this agent's last connection attempt carries {@code --discard-my-data}. */
     private boolean discarding;

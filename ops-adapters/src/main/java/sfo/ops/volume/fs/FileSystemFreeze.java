@@ -14,7 +14,7 @@ import sfo.ops.exec.Suspension;
  * at a time.
  */
 public final class FileSystemFreeze {
-    private static final Duration LONGEST = Duration.ofSeconds(4);
+    public static final Duration LONGEST = Duration.ofSeconds(4);
 
     private final Suspension suspension;
     private final Supplier<Path> disk;

@@ -15,6 +15,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
@@ -62,6 +63,8 @@ final class CoreDaemon {
 
     private static final String TO_FRONT = "to-front";
     private static final int FINEST_GRANULARITY = 65536;
+    /** Keeps the list of a bitmap's marks below the limit of a command's output. */
+    private static final long LISTED_AT_ONCE = 32L << 30;
 
     /** The number of bits in a bitmap of 16 MiB. */
     private static final long BITMAP_BITS = 1L << 27;
@@ -413,8 +416,7 @@ final class CoreDaemon {
      * @param all the volume's size in bytes
      * @param socket the daemon's NBD socket
      */
-    void mark(String bitmap, List<Differences.Range> ranges, long all, Path socket, Exec exec, Call call)
-            throws HostException {
+    void mark(String bitmap, List<Range> ranges, long all, Path socket, Exec exec, Call call) throws HostException {
         dropExported(MARKS, call); // A killed agent may have left the export and its node.
         try {
             daemon.execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
@@ -432,7 +434,7 @@ final class CoreDaemon {
                     call,
                     List.of("qemu-io", "-f", "raw", "nbd+unix:///" + MARKS + "?socket=" + socket),
                     writes + "quit\n");
-            long meant = ranges.stream().mapToLong(Differences.Range::bytes).sum();
+            long meant = ranges.stream().mapToLong(Range::bytes).sum();
             long marked = bitmaps(MARKS, call).getOrDefault(MARKS, 0L);
             if (marked < meant) {
                 throw new HostException("qemu-io marked " + marked + " bytes; expected " + meant);
@@ -441,6 +443,52 @@ final class CoreDaemon {
                     call,
                     "block-dirty-bitmap-merge",
                     Map.of("node", NODE, "target", bitmap, "bitmaps", List.of(Map.of("node", MARKS, "name", MARKS))));
+        } finally {
+            dropExported(MARKS, call);
+        }
+    }
+
+    /**
+     * The pieces that the bitmap marks. QMP cannot list a bitmap, so a copy of it is exported over NBD.
+     * qemu-img shows the marked parts as holes.
+     */
+    List<Range> marked(String bitmap, long all, Path socket, Exec exec, Call call) throws HostException {
+        dropExported(MARKS, call);
+        try {
+            daemon.execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
+            daemon.execute(
+                    call,
+                    "block-dirty-bitmap-add",
+                    Map.of("node", MARKS, "name", MARKS, "granularity", Mirror.PIECE, "disabled", true));
+            daemon.execute(
+                    call,
+                    "block-dirty-bitmap-merge",
+                    Map.of("node", MARKS, "target", MARKS, "bitmaps", List.of(Map.of("node", NODE, "name", bitmap))));
+            daemon.execute(
+                    call,
+                    "block-export-add",
+                    Map.of("type", "nbd", "id", MARKS, "node-name", MARKS, "name", MARKS, "bitmaps", List.of(MARKS)));
+            String image = "driver=nbd,server.type=unix,server.path=" + StorageDaemon.escaped(socket) + ",export="
+                    + MARKS + ",x-dirty-bitmap=qemu:dirty-bitmap:" + MARKS;
+            List<Range> ranges = new ArrayList<>();
+            for (long at = 0; at < all; at += LISTED_AT_ONCE) {
+                String map = exec.need(
+                        call,
+                        "qemu-img",
+                        "map",
+                        "--output=json",
+                        "--start-offset=" + at,
+                        "--max-length=" + LISTED_AT_ONCE,
+                        "--image-opts",
+                        image);
+                for (JsonNode part : Json.read(map, JsonNode.class)) {
+                    if (!part.path("data").asBoolean()) {
+                        ranges.add(new Range(
+                                part.path("start").asLong(), part.path("length").asLong()));
+                    }
+                }
+            }
+            return ranges;
         } finally {
             dropExported(MARKS, call);
         }

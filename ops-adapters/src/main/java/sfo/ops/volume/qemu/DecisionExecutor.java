@@ -1,7 +1,6 @@
 package sfo.ops.volume.qemu;
 
 import java.util.List;
-import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
@@ -63,10 +62,10 @@ record DecisionExecutor(QemuMirror mirror, QemuVolume side, Decision decision, M
                 case COPY_BITMAP -> side.core.copyBitmap(command.name(), Bitmaps.DIFFERENT, call);
                 case START_MIRROR -> side.jobs.startMirror(false, volume.mode(), call);
                 case START_FULL_COPY -> side.jobs.startMirror(true, volume.mode(), call);
-                case START_DELTA -> side.startResync(new Resync(mirror.exec(), side, next, Optional.empty()));
-                case START_COMPARISON -> {
+                case START_DELTA, START_COMPARISON -> {
                     Differences differences = new Differences(mirror.backing(side.group, volume), side.errors, replica);
-                    side.startResync(new Resync(mirror.exec(), side, next, Optional.of(differences)));
+                    side.startResync(new Resync(
+                            mirror.exec(), side, next, differences, command.kind() == Command.Kind.START_COMPARISON));
                 }
                 case STOP_RESYNC -> side.stopResync(call);
                 case COUNT_FAILURE -> side.retries.onFailure(System.nanoTime());

@@ -3,6 +3,7 @@ package sfo.ops.volume.qemu;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -11,6 +12,8 @@ import java.util.function.BooleanSupplier;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.Comparison.Range;
+import sfo.ops.volume.Comparison.Screen;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.disk.DiskErrors;
 
@@ -27,9 +30,6 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
      * batch is treated as different, and copied.
      */
     private static final int REFUSALS = 3;
-
-    /** A byte range of the volume. */
-    record Range(long at, long bytes) {}
 
     /** Receives the end offset and the differing ranges of each batch. */
     @FunctionalInterface
@@ -80,10 +80,8 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
     }
 
     private List<Range> differ(long first, BooleanSupplier stopped, Call call) throws HostException {
-        FutureTask<List<Long>> asked = new FutureTask<>(() -> there.sums(first, AT_ONCE));
-        Thread both = new Thread(asked, "sums of " + here.volume().name());
-        both.setDaemon(true);
-        both.start(); // Read the local disk while the replica reads its own.
+        // Read the local disk while the replica reads its own.
+        FutureTask<List<Long>> asked = start(() -> there.sums(first, AT_ONCE));
         List<Long> mine = sums(here, errors, first, AT_ONCE, call);
         List<Long> theirs = answer(asked, stopped);
         if (mine.size() != theirs.size()) {
@@ -99,11 +97,42 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
         return differ;
     }
 
-    private static List<Long> answer(FutureTask<List<Long>> asked, BooleanSupplier stopped) throws HostException {
+    /** Passes the ranges through the screen. A stop request does not wait for the screen, which may wait for the replica. */
+    void screen(Screen screen, List<Range> ranges, BooleanSupplier stopped) throws HostException {
+        List<Range> joined = new ArrayList<>();
+        for (Range range : ranges) {
+            boolean adjacent =
+                    !joined.isEmpty() && joined.get(joined.size() - 1).end() == range.at();
+            long at = adjacent ? joined.remove(joined.size() - 1).at() : range.at();
+            joined.add(new Range(at, range.end() - at));
+        }
+        answer(
+                start(() -> {
+                    for (Range range : joined) {
+                        screen.beforeOverwrite(range, () -> requireRunning(stopped));
+                    }
+                    return true;
+                }),
+                stopped);
+    }
+
+    private <T> FutureTask<T> start(Callable<T> work) {
+        FutureTask<T> task = new FutureTask<>(work);
+        Thread thread = new Thread(task, "comparison of " + here.volume().name());
+        thread.setDaemon(true);
+        thread.start();
+        return task;
+    }
+
+    private static void requireRunning(BooleanSupplier stopped) throws HostException {
+        if (stopped.getAsBoolean()) {
+            throw new HostException("the comparison with the replica was stopped");
+        }
+    }
+
+    private static <T> T answer(FutureTask<T> asked, BooleanSupplier stopped) throws HostException {
         while (true) {
-            if (stopped.getAsBoolean()) {
-                throw new HostException("the comparison with the replica was stopped");
-            }
+            requireRunning(stopped);
             try {
                 return asked.get(50, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {

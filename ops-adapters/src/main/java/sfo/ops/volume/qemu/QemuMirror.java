@@ -602,6 +602,15 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     }
 
     @Override
+    public Optional<LocalCopy> localCopy(String group, Volume volume) throws HostException {
+        if (record(group, volume.name()).isEmpty()) {
+            return Optional.empty();
+        }
+        QemuVolume side = side(group, volume.name());
+        return Optional.of(new LocalCopy(backing(group, volume), side.front.disk(), side.frozen, side.file));
+    }
+
+    @Override
     public void watch(BiConsumer<String, String> listener) {
         sides.watch(listener);
     }

@@ -81,7 +81,7 @@ final class QemuVolume {
     final RetryPause retries = new RetryPause();
     final LinkEvidence evidence = new LinkEvidence();
 
-    private final RecordFile file;
+    final RecordFile file;
     private final Path folder;
     private final QemuMirror mirror;
     private final QemuVolumes sides;

@@ -1,7 +1,7 @@
 package sfo.ops.volume.qemu;
 
 import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -9,11 +9,14 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
+import sfo.ops.volume.Comparison.Range;
+import sfo.ops.volume.Comparison.Screen;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Job;
 import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.ResyncProgress;
+import sfo.protocol.model.Volume;
 
 /**
  * Sends the replica only the data written since its session was interrupted, while clients keep writing. The file
@@ -40,7 +43,8 @@ final class Resync {
     private final Exec exec;
     private final QemuVolume side;
     private final MirrorRecord begun;
-    private final Optional<Differences> differences;
+    private final Differences differences;
+    private final boolean compares;
     private final Thread thread;
     private volatile boolean stopped;
     private volatile boolean abandoned;
@@ -48,18 +52,16 @@ final class Resync {
 
     /**
      * @param begun the record at the start of the resync
-     * @param differences present if the differing ranges must first be found by a comparison, and added to
+     * @param compares whether the differing ranges must first be found by a comparison, and added to
      *     {@link Bitmaps#DIFFERENT}
      */
-    Resync(Exec exec, QemuVolume side, MirrorRecord begun, Optional<Differences> differences) {
+    Resync(Exec exec, QemuVolume side, MirrorRecord begun, Differences differences, boolean compares) {
         this.exec = exec;
         this.side = side;
         this.begun = begun;
-
         this.differences = differences;
-        this.progress = differences.isPresent()
-                ? ResyncProgress.comparing(0, begun.volume().bytes())
-                : ResyncProgress.copying(0, 0);
+        this.compares = compares;
+        this.progress = compares ? ResyncProgress.comparing(0, begun.volume().bytes()) : ResyncProgress.copying(0, 0);
         this.thread = new Thread(this::run, "resync " + side.group + "/" + side.name);
         thread.setDaemon(true);
     }
@@ -110,7 +112,9 @@ final class Resync {
     }
 
     private boolean copy(Call call) throws HostException {
-        if (differences.isPresent() && !compare(differences.get(), call)) {
+        if (!compares) {
+            screenNeighbours(call);
+        } else if (!compare(call)) {
             return false;
         }
         progress = ResyncProgress.copying(0, left(call));
@@ -160,21 +164,36 @@ final class Resync {
         side.core.drop(CoreDaemon.ROUND, call);
     }
 
-    /** Compares the replicas, and marks the differing ranges for copying. Returns false if they cannot be compared. */
-    private boolean compare(Differences differences, Call call) throws HostException {
+    /** A bitmap is coarser than the writes, so the blocks beside them are copied too. Only btrfs can check those. */
+    private void screenNeighbours(Call call) throws HostException {
+        if (begun.volume().fileSystem() == Volume.FileSystem.BTRFS) {
+            differences.screen(
+                    differences.there().screen(begun.since())::repair,
+                    side.core.marked(Bitmaps.DIFFERENT, begun.volume().bytes(), side.front.socket(), exec, call),
+                    () -> stopped);
+        }
+    }
+
+    /**
+     * Compares the replicas, and marks the differing ranges for copying. Returns false if they cannot be compared.
+     * Either way, all that will be overwritten has passed the screen.
+     */
+    private boolean compare(Call call) throws HostException {
         long all = begun.volume().bytes();
         long[] found = {0};
+        long[] screened = {0};
+        Screen screen = differences.there().screen(begun.since());
         try {
             differences.find(
                     () -> stopped,
                     (end, differ) -> {
                         progress = ResyncProgress.comparing(end, all);
                         if (!differ.isEmpty()) {
+                            differences.screen(screen, differ, () -> stopped);
                             side.core.mark(Bitmaps.DIFFERENT, differ, all, side.front.socket(), exec, call);
                         }
-                        found[0] += differ.stream()
-                                .mapToLong(Differences.Range::bytes)
-                                .sum();
+                        screened[0] = end;
+                        found[0] += differ.stream().mapToLong(Range::bytes).sum();
                     },
                     call);
             LOG.info("{}/{}: {} of {} MiB differ", side.group, side.name, found[0] >> 20, all >> 20);
@@ -185,9 +204,12 @@ final class Resync {
                 throw e;
             }
             if (!stopped) {
+                differences.screen(screen, List.of(new Range(screened[0], all - screened[0])), () -> stopped);
                 LOG.warn("Falling back to a full resync of {}/{}: {}", side.group, side.name, e.getMessage());
             }
             return false;
+        } finally {
+            screen.close();
         }
     }
 

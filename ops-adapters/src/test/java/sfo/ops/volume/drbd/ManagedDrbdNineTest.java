@@ -162,6 +162,14 @@ class ManagedDrbdNineTest extends Sandbox {
         status = STATUS.formatted("Primary", "Connected");
         assertThat(mirror.state("g1", volume, call()).has(MirrorState.Hold.STALE))
                 .isFalse();
-        assertThat(commands).contains("drbdsetup invalidate-remote sfo-g1.tank 1 0 --reset-bitmap=no");
+        String copy = "drbdsetup invalidate-remote sfo-g1.tank 1 0 --reset-bitmap=no";
+        assertThat(commands).as("before the marked blocks are screened").doesNotContain(copy);
+
+        var verification = mirror.verification("g1", volume).orElseThrow();
+        assertThat(verification.held()).isPositive();
+        verification.release(verification.held());
+        assertThat(mirror.state("g1", volume, call()).has(MirrorState.Hold.STALE))
+                .isFalse();
+        assertThat(commands).contains(copy);
     }
 }

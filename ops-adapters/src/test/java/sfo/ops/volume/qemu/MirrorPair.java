@@ -14,9 +14,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import sfo.config.load.Settings;
@@ -26,6 +28,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
 import sfo.ops.volume.CertificateAuthority;
+import sfo.ops.volume.Comparison;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.RecordWriter;
 import sfo.ops.volume.StorageNetwork;
@@ -35,6 +38,8 @@ import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.repair.Replica;
+import sfo.ops.volume.repair.VolumeRepair;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Claim;
@@ -299,6 +304,30 @@ public final class MirrorPair {
                 public List<Long> sums(long first, int count) throws HostException {
                     beforeChecksums.run();
                     return get(() -> mirror.sums(GROUP, volume, first, count, call()));
+                }
+
+                @Override
+                public Comparison.Screen screen(Instant behindSince) throws HostException {
+                    if (volume.fileSystem() != FileSystem.BTRFS) {
+                        return Comparison.Screen.NONE;
+                    }
+                    Appliance primary = name.equals("a") ? b : a;
+                    Replica disk = new Replica() {
+                        @Override
+                        public String appliance() {
+                            return name;
+                        }
+
+                        @Override
+                        public Optional<byte[]> read(long at, int bytes) throws HostException {
+                            return mirror.backing(GROUP, volume).read(at, bytes);
+                        }
+                    };
+                    return new VolumeRepair(
+                                    primary.name,
+                                    primary.mirror.localCopy(GROUP, volume).orElseThrow(),
+                                    disk)
+                            .screen(Optional.of(behindSince), Runnable::run);
                 }
             };
         }

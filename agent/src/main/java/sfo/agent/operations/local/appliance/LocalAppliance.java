@@ -79,7 +79,8 @@ public final class LocalAppliance implements ApplianceOperations {
     private record Probed(List<Reason> unusable, List<Reason> foundations) {}
 
     private Views.GroupView view(GroupViews.Known s, Probed probed, Around around) {
-        Predicate<Reason> degrades = ReasonCode.anyOf(ReasonCode.RAID_DEGRADED, ReasonCode.FLUSHES_DISABLED);
+        Predicate<Reason> degrades =
+                ReasonCode.anyOf(ReasonCode.RAID_DEGRADED, ReasonCode.FLUSHES_DISABLED, ReasonCode.FILES_DAMAGED);
         String name = s.state().definition().orElseThrow().name();
         boolean standby = DrillRules.isStandby(s.state(), access.self());
         Optional<Drill> drill =

@@ -1,0 +1,178 @@
+package sfo.ops.volume.repair;
+
+import com.sun.jna.Memory;
+import com.sun.jna.Pointer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.fs.Mounts;
+
+/**
+ * The kernel's interface to one mounted btrfs file system. The layouts are those of linux/btrfs.h.
+ *
+ * @param subvolume the path of the mounted subvolume within the file system
+ * @param sysfs its directory in /sys/fs/btrfs, which is named after its UUID
+ */
+record Btrfs(Path root, Path subvolume, Path device, Path sysfs) {
+    private static final long SYNC = 0x9408;
+    private static final long SCRUB_CANCEL = 0x941C;
+    private static final long FS_INFO = 0x8400941FL;
+    private static final long TREE_SEARCH_V2 = 0xC0709411L;
+    private static final long LOGICAL_INO = 0xC0389424L;
+    private static final int ENOENT = 2;
+    private static final int ENOTCONN = 107;
+    private static final int SEARCH_HEADER = 112;
+    private static final int ITEM_HEADER = 32;
+    private static final int RESULT_BYTES = 64 << 10;
+
+    record Key(long object, int type, long offset) {}
+
+    record Item(Key key, ByteBuffer data) {}
+
+    /** A file that uses an address, and the offset of that address in the file. */
+    record Reference(long subvolume, long inode, long offset) {}
+
+    /** Empty unless the disk is mounted as btrfs. */
+    static Optional<Btrfs> on(Path disk) throws HostException {
+        Optional<Mounts.Mount> mount = Mounts.of(disk).stream().findFirst();
+        if (mount.isEmpty() || !mount.get().type().equals("btrfs")) {
+            return Optional.empty();
+        }
+        Path device = Path.of(mount.get().source());
+        try (Stream<Path> all = Files.list(Path.of("/sys/fs/btrfs"))) {
+            Path sysfs = all.filter(one -> Files.exists(one.resolve("devices/" + device.getFileName())))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException("it does not list " + device));
+            return Optional.of(
+                    new Btrfs(mount.get().point(), Path.of(mount.get().root()), device, sysfs));
+        } catch (IOException e) {
+            throw new HostException("cannot read /sys/fs/btrfs: " + e.getMessage(), e);
+        }
+    }
+
+    String attribute(String name) throws HostException {
+        try {
+            return Files.readString(sysfs.resolve(name)).strip();
+        } catch (IOException e) {
+            throw new HostException("cannot read " + sysfs.resolve(name) + ": " + e, e);
+        }
+    }
+
+    /** Whether {@link Block} can verify this file system: it has one device and the default checksum. */
+    boolean isVerifiable() throws HostException {
+        return attribute("checksum").startsWith("crc32c") && devices().size() == 1;
+    }
+
+    private List<Path> devices() throws HostException {
+        try (Stream<Path> all = Files.list(sysfs.resolve("devinfo"))) {
+            return all.toList();
+        } catch (IOException e) {
+            throw new HostException("cannot list the devices of " + root + ": " + e, e);
+        }
+    }
+
+    /** The failed reads and checksums that the file system has counted, on any appliance. */
+    long errors() throws HostException {
+        long errors = 0;
+        for (Path each : devices()) {
+            try {
+                for (String line : Files.readAllLines(each.resolve("error_stats"))) {
+                    if (line.matches("(read|corruption|generation)_errs \\d+")) {
+                        errors += Long.parseLong(line.substring(line.indexOf(' ') + 1));
+                    }
+                }
+            } catch (NoSuchFileException beforeLinux514) {
+                return 0;
+            } catch (IOException e) {
+                throw new HostException("cannot read the error counters of " + root + ": " + e, e);
+            }
+        }
+        return errors;
+    }
+
+    void sync() throws HostException {
+        ioctl(SYNC, Descriptor.argument(8), 0);
+    }
+
+    /**
+     * A freeze waits for a scrub or a balance, and blocks all writes meanwhile. Cancels the former and refuses the
+     * latter.
+     */
+    void prepareFreeze() throws HostException {
+        String operation = attribute("exclusive_operation");
+        if (!operation.equals("none") && !operation.endsWith("paused")) {
+            throw new HostException("btrfs is busy with this operation: " + operation);
+        }
+        ioctl(SCRUB_CANCEL, Descriptor.argument(8), ENOTCONN);
+    }
+
+    /** The items of a tree between two keys, inclusive. A tree that does not exist has none. */
+    List<Item> search(long tree, Key first, Key last) throws HostException {
+        List<Item> items = new ArrayList<>();
+        ByteBuffer search = Descriptor.argument(SEARCH_HEADER + RESULT_BYTES);
+        search.putLong(0, tree)
+                .putLong(16, last.object)
+                .putLong(32, last.offset)
+                .putLong(48, -1);
+        search.putInt(60, last.type).putLong(104, RESULT_BYTES);
+        Key from = first;
+        while (true) {
+            search.putLong(8, from.object).putLong(24, from.offset).putInt(56, from.type);
+            search.putInt(64, Integer.MAX_VALUE);
+            if (!ioctl(TREE_SEARCH_V2, search, ENOENT) || search.getInt(64) == 0) {
+                return items;
+            }
+            int at = SEARCH_HEADER;
+            for (int left = search.getInt(64); left > 0; left--) {
+                Key key = new Key(search.getLong(at + 8), search.getInt(at + 24), search.getLong(at + 16));
+                byte[] data = new byte[search.getInt(at + 28)];
+                search.get(at + ITEM_HEADER, data);
+                items.add(new Item(key, ByteBuffer.wrap(data).order(ByteOrder.LITTLE_ENDIAN)));
+                at += ITEM_HEADER + data.length;
+                from = new Key(key.object, key.type, key.offset + 1);
+            }
+        }
+    }
+
+    /** Empty for free space and metadata. */
+    List<Reference> references(long logical) throws HostException {
+        try (Memory result = new Memory(RESULT_BYTES)) {
+            ByteBuffer query = Descriptor.argument(56);
+            query.putLong(0, logical).putLong(8, RESULT_BYTES).putLong(48, Pointer.nativeValue(result));
+            List<Reference> found = new ArrayList<>();
+            if (ioctl(LOGICAL_INO, query, ENOENT)) {
+                for (long at = 16; at < 16 + 8L * result.getInt(8); at += 24) {
+                    found.add(new Reference(result.getLong(at + 16), result.getLong(at), result.getLong(at + 8)));
+                }
+            }
+            return found;
+        }
+    }
+
+    /** Returns false for the errno {@code harmless}. Checks the UUID first, because the volume may have been unmounted. */
+    private boolean ioctl(long request, ByteBuffer argument, int harmless) throws HostException {
+        try (Descriptor open = Descriptor.open(root, 0).orElseThrow(() -> new HostException("cannot open " + root))) {
+            ByteBuffer info = Descriptor.argument(1024);
+            ByteBuffer uuid = ByteBuffer.wrap(
+                    HexFormat.of().parseHex(String.valueOf(sysfs.getFileName()).replace("-", "")));
+            if (open.ioctl(FS_INFO, info) != 0 || !info.slice(16, 16).equals(uuid)) {
+                throw new HostException(root + " is no longer mounted");
+            }
+            int errno = open.ioctl(request, argument);
+            if (errno != 0 && errno != harmless) {
+                throw new HostException(
+                        "btrfs at " + root + " failed ioctl 0x" + Long.toHexString(request) + " with errno " + errno);
+            }
+            return errno == 0;
+        }
+    }
+}
