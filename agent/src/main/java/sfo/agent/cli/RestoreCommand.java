@@ -34,6 +34,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
+import sfo.protocol.model.FileNames;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
@@ -126,14 +127,15 @@ final class RestoreCommand extends Subcommand {
         if (!(body instanceof List<?> states)) {
             return super.render(body);
         }
-        Table table = new Table("").row("VOLUME", "STATE", "AGE", "FROM");
+        Table table = new Table("").row("VOLUME", "STATE", "AGE", "FROM", "LEFT OUT");
         states.stream()
                 .map(SiteRestoreOperations.State.class::cast)
                 .forEach(state -> table.row(
                         state.volume(),
                         state.name(),
                         Render.age(state.takenAt(), session().now()),
-                        state.from()));
+                        state.from(),
+                        state.leftOut().isEmpty() ? "-" : FileNames.shown(state.leftOut())));
         return table.text(session().console.width());
     }
 

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +15,7 @@ import sfo.agent.rules.definition.AutoRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns;
+import sfo.ops.api.ServiceRuns.Copied;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.api.TakenAway;
@@ -149,13 +149,19 @@ final class ServiceRunner {
             String text = switch (service.kind()) {
                 case SNAP -> snap(group, service, run.started());
                 case SCRUB -> scrub(definition, service);
-                case SYNC ->
-                    Destination.parse(service.destination()).isStream()
+                case SYNC -> {
+                    Copied copied = Destination.parse(service.destination()).isStream()
                             ? send(definition, service, run.started())
                             : host.syncRestorable(
                                     definition,
                                     service,
                                     Call.within(RSYNC_TIMEOUT).whileProgressing());
+                    if (!copied.whole()) {
+                        throw new HostException("the new state can be restored, but is incomplete: " + copied.summary()
+                                + ". Restore, rename or delete the files that were left out");
+                    }
+                    yield copied.summary();
+                }
                 case TIER ->
                     tier(
                             group,
@@ -242,7 +248,7 @@ final class ServiceRunner {
     }
 
     /** Sends the changes since the newest common snapshot, whichever appliance sent it. */
-    private String send(GroupDefinition definition, AutoService service, Instant at) throws HostException {
+    private Copied send(GroupDefinition definition, AutoService service, Instant at) throws HostException {
         String group = definition.name();
         Call call = runCall();
         List<String> here = AutoRules.own(service, host.snapshots(group, service, call));
@@ -256,21 +262,25 @@ final class ServiceRunner {
             }
         }
         String name = AutoRules.snapshot(service, there, at);
-        List<String> remarks = host.sendRestorable(definition, service, name, since, call);
+        Copied copied = host.sendRestorable(definition, service, name, since, call);
         for (String old : here) {
             if (bases.contains(old)) {
                 host.removeSnapshot(group, service, old, call);
             }
         }
-        List<String> gone = AutoRules.expired(
-                service, Stream.concat(there.stream(), Stream.of(name)).toList(), at);
+        // The earlier snapshots may have the only good version of a file that was left out.
+        List<String> gone = !copied.whole()
+                ? List.of()
+                : AutoRules.expired(
+                        service, Stream.concat(there.stream(), Stream.of(name)).toList(), at);
         for (String old : gone) {
             host.removeSent(group, service, old, call);
         }
-        return name
+        String sent = name
                 + since.map(s -> ", incremental since " + s).orElse(", full copy")
-                + (gone.isEmpty() ? "" : "; removed from the destination: " + String.join(", ", gone))
-                + remarks.stream().map(remark -> "; " + remark).collect(Collectors.joining());
+                + (gone.isEmpty() ? "" : "; removed from the destination: " + String.join(", ", gone));
+        return new Copied(
+                Stream.concat(Stream.of(sent), copied.remarks().stream()).toList(), copied.whole());
     }
 
     private String tier(String group, AutoService service, Instant now) throws HostException {

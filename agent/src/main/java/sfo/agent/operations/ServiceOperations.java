@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
 
 /** Manages and runs auto-services. */
 public interface ServiceOperations {
@@ -28,6 +29,7 @@ public interface ServiceOperations {
             String group,
             String name,
             Optional<Integer> keepDeleted,
+            Optional<AutoService.Retention> retention,
             Optional<Boolean> secrets,
             Optional<Boolean> deletes,
             Requests.Operator by);

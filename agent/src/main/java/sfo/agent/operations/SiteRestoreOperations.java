@@ -45,7 +45,8 @@ public interface SiteRestoreOperations {
     CompletionStage<Answer> states(String group, List<String> locations);
 
     /** @param name what selects this state in a command */
-    record State(String volume, String from, String name, Instant takenAt) {}
+    /** @param leftOut see {@link sfo.protocol.model.CopyManifest#leftOut} */
+    record State(String volume, String from, String name, Instant takenAt, List<String> leftOut) {}
 
     /**
      * Refuses if the restore would overwrite anything.

@@ -655,8 +655,8 @@ class CommandRunnerTest {
                 FakeOperations.NOW);
         assertThat(agent.asked)
                 .containsExactly(
-                        new Requests.NewService("g1", offsite),
-                        new Requests.NewService("g1", cold),
+                        new Requests.NewService("g1", offsite, false),
+                        new Requests.NewService("g1", cold, false),
                         "DISABLE service g1/nightly",
                         "ENABLE service g1/nightly",
                         "run service g1/nightly",

@@ -743,6 +743,7 @@ public final class FakeOperations
             String g,
             String n,
             Optional<Integer> days,
+            Optional<AutoService.Retention> retention,
             Optional<Boolean> secrets,
             Optional<Boolean> deletes,
             Requests.Operator by) {

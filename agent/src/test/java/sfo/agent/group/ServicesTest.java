@@ -304,6 +304,13 @@ class ServicesTest {
         assertThat(volume.sent).as("its retention, there").hasSize(2).contains(last);
         assertThat(volume.did).as("the next one begins here").hasSize(2).contains(volume.sent.get(1));
 
+        volume.leavesOut = true;
+        Answer incomplete = run(b, "offsite").join();
+        assertThat(incomplete.exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
+        assertThat(incomplete.text()).contains("can be restored", "photo");
+        assertThat(wrong(b)).singleElement().extracting(Reason::text).asString().contains("photo");
+        assertThat(volume.sent).as("nothing expires while a file is left out").hasSize(3);
+
         volume.did.clear();
         assertThat(run(b, "offsite").join().text())
                 .contains("in common with the volume")
@@ -380,6 +387,7 @@ class ServicesTest {
         volatile Predicate<String> holds = service -> false;
         volatile boolean fails;
         volatile boolean cutOff;
+        volatile boolean leavesOut;
         volatile boolean full;
         volatile boolean damaged;
         volatile boolean taken;
@@ -464,6 +472,14 @@ class ServicesTest {
             }
             sent.add(name);
             began.add(since.orElse("nothing"));
+        }
+
+        @Override
+        public Copied sendRestorable(
+                GroupDefinition group, AutoService service, String name, Optional<String> since, Call call)
+                throws HostException {
+            Copied whole = ServiceRuns.super.sendRestorable(group, service, name, since, call);
+            return leavesOut ? new Copied(List.of("left out: photo"), false) : whole;
         }
 
         @Override

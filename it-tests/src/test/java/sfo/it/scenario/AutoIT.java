@@ -47,8 +47,15 @@ class AutoIT extends Scenario {
         createMonthly("nightly --snap --zone UTC --keep 2");
         createMonthly("weekly --scrub");
         createMonthly("cold --tier --path data --older-than 30 --to " + archive);
-        createMonthly("offsite --sync --to rsync://10.77.0.12/copy");
-        a.sfo.must("auto create demo home --sync --volume tank --at @hourly --to a:/srv/copy");
+        Path daemon = directory("daemon");
+        a.sh("""
+                cd %s; printf '%%s\\n' "pid file = $PWD/pid" "log file = $PWD/log" [copy] "path = $PWD" 'read only = no' >conf
+                rsync --daemon --config=conf </dev/null
+                """.formatted(daemon));
+        until("the rsync daemon listens", () -> a.succeeds("rsync rsync://" + a.address()));
+        createMonthly("offsite --sync --to rsync://10.77.0.11/copy");
+        a.sfo.must("auto create demo home --sync --volume tank --at @hourly --to rsync://" + a.address() + "/copy");
+        a.sh("kill $(cat " + daemon + "/pid)");
         a.sh(IN_DATA + "echo old >old; touch -d 2020-01-01 old; echo young >young; sync -f .");
         until("b plans every service", () -> b.sfo.text("plan demo").contains("Start 5 auto-services"));
 
@@ -144,6 +151,8 @@ class AutoIT extends Scenario {
         assertThat(a.sfo.expect(5, "auto run sync").out()).contains("is not a directory");
         assertThat(a.sfo.text("status")).contains("auto-service sync failed");
         a.sh("mkdir " + vault);
+        assertThat(a.sfo.expect(5, "auto run sync").out()).contains("is empty now", "sfo auto adopt demo sync");
+        a.sfo.must("auto adopt demo sync -y");
 
         // A running auto-service must not delay an undo or make it fail.
         cluster.failOverTo(b);
@@ -183,9 +192,21 @@ class AutoIT extends Scenario {
                 truncate -s 200M disk; mkfs.btrfs -q disk; mount -o loop disk %s
                 """.formatted(ssh, streams));
         String configureClient = "mount --bind " + ssh + "/client /etc/ssh/ssh_config";
-        cluster.members().forEach(member -> member.sh(configureClient));
+        a.sh(configureClient);
+        String create = "auto create demo files --sync --at @monthly --to root@10.77.0.12:" + files;
+        assertThat(a.sfo.refused("DESTINATION-UNUSABLE", create).out())
+                .contains("from b")
+                .doesNotContain("from a");
+        b.sh(configureClient);
         createMonthly("files --sync --path data --to root@10.77.0.12:" + files);
         createMonthly("stream --sync --keep 2 --to btrfs://root@10.77.0.12" + streams);
+
+        assertThat(b.sfo.check().codes()).doesNotContain("DESTINATION-UNUSABLE", "COPY-KEEPS-NOTHING");
+        b.sh("umount /etc/ssh/ssh_config");
+        for (Node member : cluster.members()) {
+            assertThat(member.sfo.check().out()).contains("files cannot use", "stream cannot use", "from b");
+        }
+        b.sh(configureClient);
 
         a.sh(IN_DATA + "echo one >one; sync -f .");
         run(a, "files");

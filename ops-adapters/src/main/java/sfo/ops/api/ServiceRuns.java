@@ -31,6 +31,18 @@ public interface ServiceRuns {
     record Moved(int moved, long bytes, int changed) {}
 
     /**
+     * The result of a sync that has made a state.
+     *
+     * @param remarks for the operator
+     * @param whole false if the state lacks the current version of some files, which the remarks name
+     */
+    record Copied(List<String> remarks, boolean whole) {
+        public String summary() {
+            return String.join("; ", remarks);
+        }
+    }
+
+    /**
      * A snapshot cannot be taken now: the volume's engine supports only one point-in-time view at a time, and a sync is
      * using it.
      */
@@ -52,13 +64,13 @@ public interface ServiceRuns {
     default void probe(AutoService service, Call call) throws HostException {}
 
     /**
-     * Throws if the destination of a sync or a tier holds another volume's data. Marks an unused destination as
-     * belonging to this volume.
+     * Throws if the destination of a sync or a tier holds another volume's data, or has lost this volume's copy. Marks
+     * an unused destination as belonging to this volume.
      */
     default void requireDestination(String group, AutoService service, Call call) throws HostException {}
 
     /**
-     * Lets the service write to a destination that holds another volume's data. Returns a message for the operator.
+     * Lets the service write to a destination that was replaced, or holds another volume's data. Returns a message for the operator.
      *
      * @param acceptLoss whether to do so even if the next run would delete or overwrite files there
      */
@@ -119,17 +131,17 @@ public interface ServiceRuns {
      * Like {@link #sync}, but also stores the metadata that a restore needs. The summary lists anything that was left
      * out of the copy.
      */
-    default String syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
-        return sync(group.name(), service, call);
+    default Copied syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
+        return new Copied(List.of(sync(group.name(), service, call)), true);
     }
 
-    /** Takes the snapshot and sends it with what a restore needs. Returns remarks on the copy's contents. */
-    default List<String> sendRestorable(
+    /** Takes the snapshot and sends it with what a restore needs. */
+    default Copied sendRestorable(
             GroupDefinition group, AutoService service, String name, Optional<String> since, Call call)
             throws HostException {
         snapshot(group.name(), service, name, call);
         send(group.name(), service, name, since, call);
-        return List.of();
+        return new Copied(List.of(), true);
     }
 
     /**

@@ -1,5 +1,6 @@
 package sfo.ops.autoservice;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -11,6 +12,8 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.CopyOwnership;
+import sfo.ops.volume.fs.BtrfsVolume;
+import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.volume.snapshot.VolumeIdentity;
@@ -27,11 +30,59 @@ final class Destinations {
     private final Exec exec;
     private final Place place;
     private final Gate gate;
+    private final Path local;
 
-    Destinations(Exec exec, Place place, Gate gate) {
+    /** @param local a directory of this appliance that survives a reboot */
+    Destinations(Exec exec, Place place, Gate gate, Path local) {
+        this.local = local;
         this.exec = exec;
         this.place = place;
         this.gate = gate;
+    }
+
+    DestinationUse use(String group, AutoService service) {
+        return new DestinationUse(place, local, group, service);
+    }
+
+    /** Tests this host's access with commands that a run needs too, because a key may be restricted to those. */
+    void probe(Destination to, Call call) throws HostException {
+        if (to.host().isEmpty()
+                && to.kind() != Destination.Kind.ZFS
+                && !(Files.isDirectory(Path.of(to.text())) && Files.isWritable(Path.of(to.text())))) {
+            throw new HostException(to.text() + " is not a writable directory");
+        }
+        switch (to.kind()) {
+            case FOLDER -> {}
+            case SSH, DAEMON -> CopyOwnership.probe(exec, to, call);
+            case BTRFS -> new BtrfsVolume(exec, Path.of(to.text())).sent(to, call);
+            case ZFS -> {
+                String parent = to.text().substring(0, to.text().lastIndexOf('/'));
+                if (!new Zfs(exec, SnapshotVolume.at(to)).isThere(parent, call)) {
+                    throw new HostException("dataset " + parent + " does not exist");
+                }
+            }
+        }
+    }
+
+    void requireStream(String group, AutoService service, SnapshotVolume volume, Call call) throws HostException {
+        List<String> there = volume.sent(Destination.parse(service.destination()), call);
+        if (there.isEmpty()) {
+            use(group, service).requireUnused();
+        } else if (!foreignSnapshots(volume, service, there, call).isEmpty()) {
+            throw CopyOwnership.refusal(group, service, "has snapshots, but none in common with the volume");
+        }
+    }
+
+    /** Returns where the snapshots that were in the way are now. */
+    Optional<String> adoptStream(String group, AutoService service, SnapshotVolume volume, Call call)
+            throws HostException {
+        Destination to = Destination.parse(service.destination());
+        List<String> there = volume.sent(to, call);
+        List<String> foreign = foreignSnapshots(volume, service, there, call);
+        if (there.isEmpty() || !foreign.isEmpty()) {
+            use(group, service).forget();
+        }
+        return foreign.isEmpty() ? Optional.empty() : Optional.of(volume.setAside(foreign, to, call));
     }
 
     void requireCopy(String group, AutoService service, Call call) throws HostException {
@@ -48,8 +99,15 @@ final class Destinations {
                 throw e;
             }
         }
-        if (!ownership.check(call) && stored) {
-            ownership.mark(call);
+        CopyOwnership.Found found = ownership.check(call);
+        if (found == CopyOwnership.Found.NOTHING) {
+            use(group, service).requireUnused();
+        }
+        if (stored) {
+            if (found != CopyOwnership.Found.OWN_MARK) {
+                ownership.mark(call);
+            }
+            use(group, service).remember();
         }
     }
 
@@ -57,6 +115,7 @@ final class Destinations {
         VolumeIdentity identity = identity(group, service.volume());
         store(group, service.volume(), identity);
         new CopyOwnership(exec, place, group, service, identity).adopt(acceptLoss, call);
+        use(group, service).remember();
     }
 
     /**
@@ -92,9 +151,8 @@ final class Destinations {
      * The snapshots at the destination that conflict with this service's stream. Empty if the volume and the
      * destination have one of the service's snapshots in common.
      */
-    static List<String> foreignSnapshots(SnapshotVolume volume, AutoService service, Call call) throws HostException {
-        Destination to = Destination.parse(service.destination());
-        List<String> there = volume.sent(to, call);
+    private static List<String> foreignSnapshots(
+            SnapshotVolume volume, AutoService service, List<String> there, Call call) throws HostException {
         List<String> own =
                 there.stream().filter(name -> service.took(name).isPresent()).toList();
         if (!Collections.disjoint(own, volume.names(call))) {
@@ -102,6 +160,6 @@ final class Destinations {
         }
         // A ZFS dataset has only one source, so all its snapshots conflict. A btrfs directory can also hold the
         // snapshots of other services, which do not conflict.
-        return to.kind() == Destination.Kind.ZFS ? there : own;
+        return service.syncsTo(Destination.Kind.ZFS) ? there : own;
     }
 }

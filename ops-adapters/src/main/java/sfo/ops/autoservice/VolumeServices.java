@@ -19,7 +19,6 @@ import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
-import sfo.ops.offsite.CopyOwnership;
 import sfo.ops.offsite.Copying;
 import sfo.ops.offsite.RestorableSync;
 import sfo.ops.offsite.RestoreMark;
@@ -69,7 +68,7 @@ public final class VolumeServices implements ServiceRuns {
         this.gate = new Gate(run, exec, place, views);
         this.copying = new Copying(exec, place);
         this.tiering = new Tiering(exec, place);
-        this.destinations = new Destinations(exec, place, gate);
+        this.destinations = new Destinations(exec, place, gate, uploads);
     }
 
     public Adapter<AutoServices> adapter() {
@@ -96,13 +95,17 @@ public final class VolumeServices implements ServiceRuns {
     }
 
     @Override
+    public void probe(AutoService service, Call call) throws HostException {
+        destinations.probe(Destination.parse(service.destination()), call);
+    }
+
+    @Override
     public void requireDestination(String group, AutoService service, Call call) throws HostException {
         gate.pass(group, service, call, tagged -> {
-            if (!Destination.parse(service.destination()).isStream()) {
+            if (Destination.parse(service.destination()).isStream()) {
+                destinations.requireStream(group, service, need(group, service), tagged);
+            } else {
                 destinations.requireCopy(group, service, tagged);
-            } else if (!Destinations.foreignSnapshots(need(group, service), service, tagged)
-                    .isEmpty()) {
-                throw CopyOwnership.refusal(group, service, "has snapshots, but none in common with the volume");
             }
             return service;
         });
@@ -118,11 +121,11 @@ public final class VolumeServices implements ServiceRuns {
                 destinations.adoptCopy(group, service, acceptLoss, tagged);
                 return done;
             }
-            SnapshotVolume volume = need(group, service);
-            List<String> foreign = Destinations.foreignSnapshots(volume, service, tagged);
-            return foreign.isEmpty()
-                    ? done
-                    : done + "; the earlier copy is kept as " + volume.setAside(foreign, to, tagged);
+            return done
+                    + destinations
+                            .adoptStream(group, service, need(group, service), tagged)
+                            .map(kept -> "; the earlier copy is kept as " + kept)
+                            .orElse("");
         });
     }
 
@@ -270,7 +273,7 @@ public final class VolumeServices implements ServiceRuns {
     }
 
     @Override
-    public String syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
+    public Copied syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
         return guard.syncing(
                 group.name(),
                 service,
@@ -289,7 +292,7 @@ public final class VolumeServices implements ServiceRuns {
     }
 
     @Override
-    public List<String> sendRestorable(
+    public Copied sendRestorable(
             GroupDefinition group, AutoService service, String name, Optional<String> since, Call call)
             throws HostException {
         CopyManifest manifest = gate.pass(
@@ -299,11 +302,17 @@ public final class VolumeServices implements ServiceRuns {
                 tagged -> restorable.describeStream(group, service, need(group.name(), service), tagged));
         snapshot(group.name(), service, name, call);
 
-        return gate.pass(
-                group.name(),
-                service,
-                call,
-                tagged -> restorable.send(manifest, need(group.name(), service), name, since, tagged));
+        return gate.pass(group.name(), service, call, tagged -> {
+            Copied copied = restorable.send(
+                    manifest,
+                    need(group.name(), service),
+                    name,
+                    since,
+                    () -> needAllowed(group.name(), service),
+                    tagged);
+            destinations.use(group.name(), service).remember();
+            return copied;
+        });
     }
 
     @Override

@@ -49,29 +49,40 @@ public final class CopyOwnership {
                         + (service.kind() == AutoService.Kind.TIER ? TIER : ".sync");
     }
 
-    /**
-     * Throws unless the service may write to the destination. Returns whether the destination is already marked as
-     * belonging to this service.
-     */
-    public boolean check(Call call) throws HostException {
+    /** What a destination holds that the service may write to. */
+    public enum Found {
+        OWN_MARK,
+        /** Files that an earlier release copied there without a mark. */
+        UNMARKED_COPY,
+        NOTHING
+    }
+
+    /** Logs in to the destination, and has it accept an upload that is not carried out. */
+    public static void probe(Exec exec, Destination to, Call call) throws HostException {
+        new DestinationMarks(exec, to).upload(List.of(), List.of("--dry-run"), call);
+    }
+
+    /** Throws unless the service may write to the destination. */
+    public Found check(Call call) throws HostException {
         copying.check(group, service);
         List<String> found = marks.read(call);
         if (found.stream().anyMatch(this::isOwn)) {
             requireRestoreFinished(call);
-            return true;
+            return Found.OWN_MARK;
         }
         if (!found.isEmpty() && isRestoredFromDestination(call)) {
             adopt(true, call);
-            return true;
+            return Found.OWN_MARK;
         }
-        if (found.isEmpty() && !inherited && marks.hasData(call)) {
+        boolean used = !found.isEmpty() || marks.hasData(call);
+        if (found.isEmpty() && !inherited && used) {
             throw refusal(group, service, "contains files that this volume did not write");
         }
         if (!found.stream().allMatch(other -> inherited && other.endsWith(INHERITED))) {
             throw refusal(
                     group, service, "is the copy of another volume or directory (" + String.join(", ", found) + ")");
         }
-        return false;
+        return used ? Found.UNMARKED_COPY : Found.NOTHING;
     }
 
     /** Whether the volume was restored in full from this service's copy, and no sync has updated the copy since. */

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.offsite.listing.Entry;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.AutoService;
@@ -34,6 +35,13 @@ public final class Copying {
 
     /** An itemized change that deletes or overwrites something. */
     private static final Pattern LOSS = Pattern.compile("^(\\*deleting|[<>]f)");
+
+    /** An itemized change, other than a deletion or a new modification time for a directory. */
+    private static final Pattern PENDING =
+            Pattern.compile("(?m)^(?!\\.d\\.\\.t\\.+\\|)([<>ch.][^|\\n]{10})\\|(.+?)/?$");
+
+    /** The changes of a file that is to be sent, or of a hard link to one. */
+    private static final Pattern NO_CONTENT = Pattern.compile("[<>]f|hf.{0,2}[+cst]");
 
     private final Exec exec;
     private final Place place;
@@ -108,21 +116,22 @@ public final class Copying {
 
     /** Reads a volume, from the root of its snapshot if there is one. */
     @FunctionalInterface
-    interface SnapshotReader {
-        String read(Optional<Path> snapshot) throws HostException;
+    interface SnapshotReader<T> {
+        T read(Optional<Path> snapshot) throws HostException;
     }
 
     public String sync(String group, AutoService service, Call call) throws HostException {
-        return withSnapshot(
-                group,
-                service,
-                call,
-                snapshot -> transfer(service, source(group, service, snapshot, call), List.of(), call)
-                        .toString());
+        return withSnapshot(group, service, call, snapshot -> {
+            Totals totals = transfer(service, source(group, service, snapshot, call), List.of(), call);
+            if (!totals.shortfall().isEmpty()) {
+                throw new HostException(totals.shortfall().get(0).cause());
+            }
+            return totals.toString();
+        });
     }
 
     /** Takes a temporary snapshot if the file system shows snapshots as directories. */
-    String withSnapshot(String group, AutoService service, Call call, SnapshotReader reader) throws HostException {
+    <T> T withSnapshot(String group, AutoService service, Call call, SnapshotReader<T> reader) throws HostException {
         check(group, service);
         String moment = ".sync-" + service.name();
         SnapshotVolume volume = place.snapshots(group, service.volume()).orElse(null);
@@ -148,10 +157,21 @@ public final class Copying {
      */
     record Source(Path root, SourceTree tree, List<String> excluded) {}
 
-    /** How much a transfer has copied. */
-    record Totals(long files, long bytes) {
+    /**
+     * A path that rsync has failed to update.
+     *
+     * @param path {@linkplain Entry#escape escaped}
+     * @param content whether a regular file's content is missing, and not just something that a listing has
+     */
+    record Shortfall(String path, boolean content, String cause) {}
+
+    /** How much a transfer has copied, and what it has not. */
+    record Totals(long files, long bytes, List<Shortfall> shortfall) {
         Totals plus(Totals other) {
-            return new Totals(files + other.files, bytes + other.bytes);
+            return new Totals(
+                    files + other.files,
+                    bytes + other.bytes,
+                    Stream.concat(shortfall.stream(), other.shortfall.stream()).toList());
         }
 
         @Override
@@ -200,21 +220,51 @@ public final class Copying {
             throws HostException {
         Destination to = Destination.parse(service.destination());
         Rsync rsync = new Rsync(exec, to, place.keepsOwners());
-        Totals totals = new Totals(0, 0);
+        Totals totals = new Totals(0, 0, List.of());
         for (List<String> arguments : transfers) {
-            String stats = rsync.run(
-                    Stream.of(List.of("--stats", "--sparse"), options, arguments)
-                            .flatMap(List::stream)
+            List<String> all =
+                    Stream.concat(options.stream(), arguments.stream()).toList();
+            Exec.Output output = rsync.attempt(
+                    Stream.concat(Stream.of("--stats", "--sparse", "--8-bit-output"), all.stream())
                             .toList(),
+                    "",
                     call);
+            List<Shortfall> shortfall = output.exit() == Rsync.PARTIAL && !Rsync.isObstructed(output)
+                    ? shortfall(rsync, all, output, call)
+                    : List.of();
+            String stats = shortfall.isEmpty() ? Rsync.checked(output) : output.out();
             totals = totals.plus(new Totals(
                     number(stats, "Number of (?:regular )?files transferred"),
-                    number(stats, "Total transferred file size")));
+                    number(stats, "Total transferred file size"),
+                    shortfall));
         }
         if (!rsync.fsyncs() && to.host().isEmpty()) {
             run(List.of("sync", "-f", to.text()), "", call);
         }
         return totals;
+    }
+
+    /**
+     * Finds out with a dry run what a partial transfer has not done, because rsync's errors name temporary files. Empty if
+     * that does not explain the failure.
+     */
+    private static List<Shortfall> shortfall(Rsync rsync, List<String> arguments, Exec.Output failed, Call call)
+            throws HostException {
+        Exec.Output pending = rsync.attempt(
+                Stream.concat(
+                                Stream.of("--dry-run", "--out-format=%i|%n"),
+                                arguments.stream().filter(argument -> !argument.startsWith("--log-file")))
+                        .toList(),
+                "",
+                call);
+        String cause = failed.err().lines().findFirst().orElse("");
+        return PENDING.matcher(pending.ok() ? pending.out() : "")
+                .results()
+                .map(item -> new Shortfall(
+                        Entry.escape(Rsync.unescapeBytes(item.group(2))),
+                        NO_CONTENT.matcher(item.group(1)).lookingAt(),
+                        cause))
+                .toList();
     }
 
     /** How many files and directories at the destination a sync would delete or overwrite now. */
@@ -237,7 +287,7 @@ public final class Copying {
         List<String> children = tree.below(excluded);
         List<List<String>> transfers = new ArrayList<>();
         for (String start : Stream.concat(Stream.of(""), children.stream()).toList()) {
-            List<String> argv = new ArrayList<>(List.of("--8-bit-output", "--exclude=" + LUN_LINKS));
+            List<String> argv = new ArrayList<>(List.of("--exclude=" + LUN_LINKS));
             if (service.deletes()) {
                 argv.add("--delete-after");
             }

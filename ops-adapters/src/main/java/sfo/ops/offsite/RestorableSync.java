@@ -10,9 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ServiceRuns.Copied;
 import sfo.ops.exec.Exec;
+import sfo.ops.server.RunFiles;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
@@ -20,6 +23,7 @@ import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
+import sfo.protocol.model.FileNames;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Volume;
@@ -32,7 +36,7 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
      * @param unlock releases the volume's lock as soon as a snapshot exists. A sync of the live files keeps the lock
      *     until it ends, so that no restore can start
      */
-    public String sync(
+    public Copied sync(
             GroupDefinition group, AutoService service, Runnable unlock, Cancellation cancellation, Call call)
             throws HostException {
         SyncRun run = new SyncRun(this, group, service, Instant.now(), cancellation, call);
@@ -45,7 +49,7 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
         });
     }
 
-    private String fromView(SyncRun run, Runnable unlock) throws HostException {
+    private Copied fromView(SyncRun run, Runnable unlock) throws HostException {
         GroupDefinition group = run.group();
         AutoService service = run.service();
         Call call = run.call();
@@ -70,7 +74,7 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
      * Copies the live files after a failed snapshot, unless that would overwrite a point-in-time copy. The run fails if
      * LUNs had to be left out.
      */
-    private String withoutView(SyncRun run, HostException cause) throws HostException {
+    private Copied withoutView(SyncRun run, HostException cause) throws HostException {
         GroupDefinition group = run.group();
         AutoService service = run.service();
         Call call = run.call();
@@ -78,14 +82,18 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
         if (hasPointInTimeCopy(service, call)) {
             throw new HostException("the snapshot failed, so the copy was left as it is: " + cause.getMessage(), cause);
         }
-        String summary = run.copy(Optional.empty()) + "; the snapshot failed: " + cause.getMessage();
+        Copied live = run.copy(Optional.empty());
+        Copied copied = new Copied(
+                Stream.concat(live.remarks().stream(), Stream.of("the snapshot failed: " + cause.getMessage()))
+                        .toList(),
+                live.whole());
         if (service.path().isEmpty()
                 && group.targets().stream()
                         .flatMap(target -> target.luns().stream())
                         .anyMatch(lun -> lun.volume().equals(service.volume()))) {
-            throw new HostException(summary, cause);
+            throw new HostException(copied.summary(), cause);
         }
-        return summary;
+        return copied;
     }
 
     private boolean hasPointInTimeCopy(AutoService service, Call call) {
@@ -111,7 +119,8 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
                 true,
                 true,
                 Map.of(),
-                volume.mountedDatasets(call));
+                volume.mountedDatasets(call),
+                List.of());
         place.write(
                 group.name(),
                 service.volume(),
@@ -120,16 +129,40 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
         return manifest;
     }
 
-    public List<String> send(
-            CopyManifest manifest, SnapshotVolume volume, String name, Optional<String> since, Call call)
+    public Copied send(
+            CopyManifest manifest,
+            SnapshotVolume volume,
+            String name,
+            Optional<String> since,
+            Cancellation cancellation,
+            Call call)
             throws HostException {
         AutoService service = manifest.service();
         Destination to = Destination.parse(service.destination());
         if (!service.copiesSecrets()) {
-            volume.redact(name, StateSecrets.CONFIDENTIAL, call);
+            volume.edit(
+                    name,
+                    root -> {
+                        for (String directory : StateSecrets.CONFIDENTIAL) {
+                            RunFiles.delete(root.resolve(directory));
+                        }
+                    },
+                    call);
         }
-        volume.send(name, since, to, call);
-        List<String> remarks = new ArrayList<>(remarks(manifest));
+        List<String> remarks = new ArrayList<>();
+        List<String> leftOut = List.of();
+        try {
+            volume.send(name, since, to, call);
+        } catch (SnapshotVolume.Unreadable e) {
+            leftOut = new UnreadableFiles(volume, name, cancellation).remove(since, manifest, call);
+            if (leftOut.isEmpty()) {
+                throw e;
+            }
+            volume.send(name, since, to, call);
+            remarks.add("left out because of read errors: " + FileNames.shown(leftOut));
+            remarks.add("no earlier state expires until a run leaves nothing out");
+        }
+        remarks.addAll(remarks(manifest));
         try {
             volume.describeSent(name, manifest, to, call);
         } catch (HostException e) {
@@ -140,7 +173,7 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
                     "left out: the group's definition, which a restore needs (at the destination, run: zfs allow USER userprop "
                             + to.text() + ")");
         }
-        return remarks;
+        return new Copied(remarks, leftOut.isEmpty());
     }
 
     List<String> remarks(CopyManifest manifest) throws HostException {

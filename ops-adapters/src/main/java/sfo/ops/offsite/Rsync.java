@@ -19,16 +19,18 @@ import sfo.protocol.model.Destination;
 
 /** Runs rsync against one destination for one run of a service. Not thread-safe. */
 public final class Rsync {
-    /** Some files were not transferred, and the others were. */
-    static final class Incomplete extends HostException {
+    /** A file cannot replace a directory that has content. */
+    static final class Obstructed extends HostException {
         private static final long serialVersionUID = 1L;
 
-        Incomplete(String message) {
+        Obstructed(String message) {
             super(message);
         }
     }
 
-    private static final int PARTIAL = 23;
+    /** The exit code if some files or attributes were not transferred, and the others were. */
+    static final int PARTIAL = 23;
+
     private static final int VANISHED = 24;
     private static final int LONGEST_ERROR = 400;
     /** Matches the rejection of {@code --fsync} by rsync before 3.2.4, a daemon with "refuse options", or rrsync. */
@@ -156,8 +158,7 @@ public final class Rsync {
         Exec.Output output = dryRun("--checksum", from, to, files, call);
         // Even a dry run fails if the destination has a directory at a file's path. Tolerate that error: the file is
         // simply left out of the result.
-        boolean obstructed = output.exit() == PARTIAL && (output.err() + output.out()).contains("could not make way");
-        Map<String, String> items = items(obstructed ? output.out() : checked(output));
+        Map<String, String> items = items(isObstructed(output) ? output.out() : checked(output));
         return files.stream().filter(file -> ".f".equals(items.get(file))).toList();
     }
 
@@ -202,7 +203,11 @@ public final class Rsync {
         return output;
     }
 
-    private static String checked(Exec.Output output) throws HostException {
+    static boolean isObstructed(Exec.Output output) {
+        return output.exit() == PARTIAL && (output.err() + output.out()).contains("could not make way");
+    }
+
+    static String checked(Exec.Output output) throws HostException {
         if (output.ok() || output.exit() == VANISHED) {
             return output.out();
         }
@@ -214,7 +219,7 @@ public final class Rsync {
         String text = (output.err().isBlank() ? output.out() : output.err()).strip();
         String message = tool + " exited with status " + output.exit() + ": "
                 + (text.length() > LONGEST_ERROR ? "…" + text.substring(text.length() - LONGEST_ERROR) : text);
-        return output.exit() == PARTIAL ? new Incomplete(message) : new HostException(message);
+        return isObstructed(output) ? new Obstructed(message) : new HostException(message);
     }
 
     /** Maps each itemized name to its update type and file type. */

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ServiceRuns.Copied;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.listing.Listing;
 import sfo.ops.server.RunFiles;
@@ -54,8 +55,8 @@ record SyncRun(
         return sync.uploads().resolve(group.name() + "." + service.name() + suffix);
     }
 
-    /** Copies the snapshot, or else the live files, and returns a summary. */
-    String copy(Optional<Path> snapshot) throws HostException {
+    /** Copies the snapshot, or else the live files. */
+    Copied copy(Optional<Path> snapshot) throws HostException {
         try (ScratchDirectory uploads = ScratchDirectory.at(local(""));
                 ScratchDirectory scratch = ScratchDirectory.at(local(".work"))) {
             return copy(snapshot, new CopyMetadata(sync.exec(), to(), uploads.path()), scratch.path());
@@ -64,7 +65,7 @@ record SyncRun(
         }
     }
 
-    private String copy(Optional<Path> snapshot, CopyMetadata metadata, Path scratch)
+    private Copied copy(Optional<Path> snapshot, CopyMetadata metadata, Path scratch)
             throws IOException, HostException {
         Exec exec = sync.exec();
         Map<String, UUID> ids = sync.identities(group);
@@ -72,7 +73,8 @@ record SyncRun(
         RunHistory.Run run = history.next(began);
         Set<String> remarks = new LinkedHashSet<>(remove(metadata, expired(history)));
         metadata.begin(
-                new CopyManifest(group, service, began, ids, false, snapshot.isPresent(), true, Map.of(), Map.of()),
+                new CopyManifest(
+                        group, service, began, ids, false, snapshot.isPresent(), true, Map.of(), Map.of(), List.of()),
                 call);
         boolean keepsOwners = sync.place().keepsOwners();
         Optional<List<String>> owners = keepsOwners ? metadata.ownerOptions(call) : Optional.of(List.of());
@@ -88,7 +90,8 @@ record SyncRun(
                 call);
         List<Listing> earlier = earlierListings(history, scratch);
         Listing files = new Listing(metadata.directory(run).resolve(RunHistory.LIST));
-        transfer.list(earlier.get(earlier.size() - 1), began, keepsOwners, files);
+        Listing last = earlier.get(earlier.size() - 1);
+        transfer.list(last, began, keepsOwners, files);
         // The listing goes first, so that the next run knows what this one may have written.
         metadata.publish(run, call);
         Files.copy(files.file(), cached(run), StandardCopyOption.REPLACE_EXISTING);
@@ -101,13 +104,16 @@ record SyncRun(
                         .toList());
         if (snapshot.isEmpty()) {
             transfer.noteChanges(files);
+        }
+        boolean corrected = transfer.noteLeftOut(files, last) || snapshot.isEmpty();
+        if (corrected) {
             Files.copy(files.file(), cached(run), StandardCopyOption.REPLACE_EXISTING);
         }
         if (service.copiesSecrets()) {
             addSecrets(snapshot, metadata.directory(run).resolve(RsyncCopy.SECRETS));
         }
         sync.views().requireIntact(group.name(), service);
-        if (snapshot.isEmpty() || service.copiesSecrets()) {
+        if (corrected || service.copiesSecrets()) {
             metadata.publish(run, call);
         }
         CopyManifest manifest = new CopyManifest(
@@ -119,7 +125,8 @@ record SyncRun(
                 snapshot.isPresent(),
                 true,
                 RsyncCopy.checksums(exec, metadata.directory(run), call),
-                Map.of());
+                Map.of(),
+                transfer.leftOut());
         metadata.complete(run, manifest, call);
 
         remarks.addAll(remove(metadata, obsolete(RunHistory.read(exec, to(), call))));
@@ -128,7 +135,9 @@ record SyncRun(
             remarks.add("the destination's user cannot set owners, so a copy by hand would lack them");
         }
         remarks.addAll(sync.remarks(manifest));
-        return totals + remarks.stream().map(remark -> "; " + remark).collect(Collectors.joining());
+        return new Copied(
+                Stream.concat(Stream.of(totals.toString()), remarks.stream()).toList(),
+                manifest.leftOut().isEmpty());
     }
 
     private List<String> expired(RunHistory history) {

@@ -8,7 +8,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,6 +27,7 @@ import sfo.ops.offsite.listing.Listing;
 import sfo.ops.offsite.listing.TreeScan;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.FileNames;
 
 /**
  * Lists a sync's source, and makes the destination's files equal to it. rsync skips a file with the same size and
@@ -39,6 +45,10 @@ final class SyncTransfer {
     private final Path scratch;
     private final Call call;
     private final List<String> remarks = new ArrayList<>();
+    /** The escaped paths whose current version the destination does not get. */
+    private final SortedSet<String> leftOut = new TreeSet<>();
+
+    private List<Copying.Shortfall> shortfall = List.of();
 
     SyncTransfer(
             Exec exec,
@@ -62,6 +72,18 @@ final class SyncTransfer {
         return remarks;
     }
 
+    List<String> leftOut() {
+        return leftOut.stream().map(Entry::shown).toList();
+    }
+
+    private void leaveOut(Collection<String> paths, String why) {
+        leftOut.addAll(paths);
+        if (!paths.isEmpty()) {
+            remarks.add("left out " + why + ": "
+                    + FileNames.shown(paths.stream().map(Entry::shown).toList()));
+        }
+    }
+
     private Listing scratch(String name) {
         return new Listing(scratch.resolve(name));
     }
@@ -80,16 +102,15 @@ final class SyncTransfer {
                         attributes),
                 began,
                 scratch("files"));
+        scan.addSums(scratch("files"), earlier, into);
+        leaveOut(scan.unreadable(), "because of read errors");
+        leaveOut(tooLong, "for a path of more than " + TreeScan.LONGEST_PATH + " bytes");
+        // An excluded file keeps the version that it has at the destination.
         try (Writer out = scratch("excluded").writer()) {
-            for (String path : tooLong) {
+            for (String path : leftOut) {
                 out.write("/" + Rsync.literal(Entry.unescape(path)) + "\0");
             }
         }
-        if (!tooLong.isEmpty()) {
-            remarks.add("left out: " + tooLong.size() + " paths of more than " + TreeScan.LONGEST_PATH
-                    + " bytes, such as " + Entry.shown(tooLong.get(0).substring(0, 80)) + "…");
-        }
-        scan.addSums(scratch("files"), earlier, into);
     }
 
     /**
@@ -98,35 +119,41 @@ final class SyncTransfer {
      */
     Copying.Totals transfer(Listing files, List<Listing> earlier, Function<String, List<String>> options)
             throws IOException, HostException {
+        // An unreadable file may have been renamed, so that its last good version is at a path that no longer exists.
+        AutoService copied = scan.unreadable().isEmpty() ? service : service.withDeletes(false);
         Copying.Totals totals;
         try {
-            totals = pass(options.apply(""));
-        } catch (Rsync.Incomplete e) {
-            if (service.deletes()) {
+            totals = pass(copied, options.apply(""));
+        } catch (Rsync.Obstructed e) {
+            if (copied.deletes()) {
                 throw e;
             }
             // Without --delete, rsync does not let a file replace a directory that has content.
-            totals = pass(Stream.concat(options.apply(RunHistory.REPLACED).stream(), Stream.of("--force"))
-                    .toList());
+            totals = pass(
+                    copied,
+                    Stream.concat(options.apply(RunHistory.REPLACED).stream(), Stream.of("--force"))
+                            .toList());
             remarks.add("directories that files have replaced are kept in " + RunHistory.DELETED + "*"
                     + RunHistory.REPLACED);
         }
         Path names = scratch.resolve("skipped");
         listSkipped(files, earlier, new Listing(names));
-        return Files.size(names) == 0
-                ? totals
-                : totals.plus(
-                        copying.transferByContent(service, source, names, options.apply(RunHistory.VERIFIED), call));
+        if (Files.size(names) > 0) {
+            totals = totals.plus(
+                    copying.transferByContent(service, source, names, options.apply(RunHistory.VERIFIED), call));
+        }
+        shortfall = totals.shortfall();
+        return totals;
     }
 
-    private Copying.Totals pass(List<String> options) throws HostException {
+    private Copying.Totals pass(AutoService copied, List<String> options) throws HostException {
         List<String> all = new ArrayList<>(options);
         all.addAll(List.of(
                 "--from0",
                 "--exclude-from=" + scratch("excluded").file(),
                 "--log-file=" + scratch("log").file(),
                 "--log-file-format=%i %n"));
-        return copying.transfer(service, source, all, call);
+        return copying.transfer(copied, source, all, call);
     }
 
     /** Writes the names of the files that rsync has not sent, and that differ from an earlier listing. */
@@ -152,7 +179,8 @@ final class SyncTransfer {
                 Writer out = names.writer()) {
             files.forEach(entry -> {
                 if (!suspected.lines(entry.path()).isEmpty()
-                        && sent.lines(entry.path()).isEmpty()) {
+                        && sent.lines(entry.path()).isEmpty()
+                        && !leftOut.contains(entry.path())) {
                     out.write("/" + Entry.unescape(entry.path()) + "\0");
                 }
             });
@@ -172,6 +200,37 @@ final class SyncTransfer {
         }
         sent.sort(exec, call);
         return sent;
+    }
+
+    /** Corrects the listing for what the destination has not received. Returns whether that has changed it. */
+    boolean noteLeftOut(Listing files, Listing earlier) throws IOException, HostException {
+        Map<String, Copying.Shortfall> failed = new HashMap<>();
+        shortfall.forEach(each -> failed.merge(each.path(), each, (one, other) -> one.content() ? one : other));
+        List<String> missing = new ArrayList<>();
+        List<String> bare = new ArrayList<>();
+        if (!failed.isEmpty()) {
+            files.forEach(entry -> {
+                Copying.Shortfall each = failed.get(entry.path());
+                // A file without a checksum differs because a client has changed it since the scan.
+                if (each != null && !(entry.metadata().isFile() && entry.sum().isEmpty())) {
+                    (each.content() ? missing : bare).add(entry.path());
+                }
+            });
+            leaveOut(missing, "because rsync failed to copy them");
+            if (!bare.isEmpty()) {
+                remarks.add("the destination could not store all attributes of "
+                        + FileNames.shown(bare.stream().map(Entry::shown).toList())
+                        + "; the state has them, but a copy by hand would lack them");
+            }
+            remarks.add("the first error was: " + shortfall.get(0).cause());
+        }
+        if (leftOut.isEmpty()) {
+            return false;
+        }
+        Listing corrected = scratch("corrected.gz");
+        TreeScan.revert(files, leftOut, earlier, corrected);
+        Files.move(corrected.file(), files.file(), StandardCopyOption.REPLACE_EXISTING);
+        return true;
     }
 
     /** Corrects the listing of a source that is not a snapshot, after the transfer. */

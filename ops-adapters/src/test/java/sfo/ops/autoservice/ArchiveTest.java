@@ -229,7 +229,8 @@ class ArchiveTest {
         assertThat(tier(transport)).isEqualTo(1);
         oldRsync();
         Path source = write("tank/second", "two");
-        assertThat(host().syncRestorable(Services.DEFINITION, service(Kind.SYNC, transport), call()))
+        assertThat(host().syncRestorable(Services.DEFINITION, service(Kind.SYNC, transport), call())
+                        .summary())
                 .startsWith("1 files copied, 3 bytes");
         assertThatThrownBy(() -> tier(transport)).hasMessageContaining("Install rsync 3.2.4");
         assertThat(source).exists();

@@ -320,7 +320,8 @@ public final class Requests {
     }
 
     /** An auto-service to add. It is enabled as soon as it is added. */
-    public record NewService(String group, AutoService service) {}
+    /** @param replaces whether the service takes the place of the one with its name */
+    public record NewService(String group, AutoService service, boolean replaces) {}
 
     /** @param backing the file or device of each member; by default a file in the agent's data directory */
     public record NewVolume(

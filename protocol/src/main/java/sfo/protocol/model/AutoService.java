@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param zone the schedule's time zone, such as {@code Europe/Berlin}; a member with an older Java might not recognize
  *     the name
  * @param retention which snapshots to keep. For a snap, it applies to the volume. For a sync that sends btrfs or ZFS
- *     streams, it applies to the destination, which by default keeps only the newest snapshot
+ *     streams, it applies to the destination, which keeps only the newest snapshot if there is no limit
  * @param path for a sync or tier, the source directory relative to the volume's root; empty for the whole volume
  * @param destination for a sync or tier, a {@link Destination}; empty for other kinds
  * @param deletes whether a sync also deletes files at the destination
@@ -43,8 +43,8 @@ public record AutoService(
         Instant since,
         Optional<Integer> keepDeleted,
         Optional<Boolean> secrets) {
-    /** The default of {@link #keepDeleted} for a new service that deletes. */
-    public static final int KEEP_DELETED_DAYS = 30;
+    /** The days for which a new sync keeps its earlier states. */
+    public static final int KEEP_DAYS = 30;
 
     /** The timestamp in a snapshot's name. It sorts chronologically. */
     private static final DateTimeFormatter STAMP =
@@ -266,15 +266,43 @@ public record AutoService(
                 selection,
                 enabled,
                 since,
-                keepDeleted.or(() -> Optional.of(KEEP_DELETED_DAYS).filter(any -> is)),
+                keepDeleted.or(() -> Optional.of(KEEP_DAYS).filter(any -> is)),
+                secrets);
+    }
+
+    public AutoService withRetention(Retention limits) {
+        return new AutoService(
+                name,
+                kind,
+                volume,
+                schedule,
+                zone,
+                limits,
+                path,
+                destination,
+                deletes,
+                selection,
+                enabled,
+                since,
+                keepDeleted,
                 secrets);
     }
 
     /** A copy with the defaults for a newly created service. Services from earlier releases have different defaults. */
     public AutoService withNewDefaults() {
-        return withCopyOptions(
-                keepDeleted.or(() -> deletes ? Optional.of(KEEP_DELETED_DAYS) : Optional.empty()),
+        AutoService keeping = !lacksRetention()
+                ? this
+                : Destination.parse(destination).isStream()
+                        ? withRetention(new Retention(0, KEEP_DAYS))
+                        : withCopyOptions(Optional.of(KEEP_DAYS), Optional.empty());
+        return keeping.withCopyOptions(
+                Optional.empty(),
                 secrets.or(() -> syncsTo(Destination.Kind.BTRFS) ? Optional.of(false) : Optional.empty()));
+    }
+
+    /** Whether this is a sync for which nobody has chosen how long its earlier states stay. It keeps none. */
+    public boolean lacksRetention() {
+        return kind == Kind.SYNC && keepDeleted.isEmpty() && retention.equals(Retention.NONE);
     }
 
     public boolean syncsTo(Destination.Kind type) {

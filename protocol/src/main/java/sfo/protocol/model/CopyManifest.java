@@ -1,5 +1,6 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -7,8 +8,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import sfo.protocol.json.Json;
 
@@ -22,6 +25,8 @@ import sfo.protocol.json.Json;
  * @param checksums the SHA-256 of each file that accompanies an rsync copy, by its path below the manifest's directory
  * @param datasets maps each mounted ZFS child dataset to its directory; dataset names and directories are relative to
  *     the volume
+ * @param leftOut the files whose version of this time the state lacks, relative to the copied directory. It may have an
+ *     earlier version of them. At most {@link #MOST_LEFT_OUT} are named
  */
 public record CopyManifest(
         GroupDefinition group,
@@ -32,8 +37,10 @@ public record CopyManifest(
         boolean pointInTime,
         boolean owners,
         Map<String, String> checksums,
-        Map<String, String> datasets) {
+        Map<String, String> datasets,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> leftOut) {
     public static final int MAX_BYTES = 16 << 20;
+    public static final int MOST_LEFT_OUT = 1000;
     private static final int FORMAT = 1;
 
     public CopyManifest {
@@ -46,7 +53,32 @@ public record CopyManifest(
         volumeIds = Map.copyOf(volumeIds);
         checksums = Map.copyOf(checksums);
         datasets = Map.copyOf(datasets);
+        leftOut = Objects.requireNonNullElse(leftOut, List.<String>of()).stream()
+                .limit(MOST_LEFT_OUT)
+                .toList();
         checksums.keySet().forEach(Names::path);
+    }
+
+    public CopyManifest withLeftOut(List<String> paths) {
+        return new CopyManifest(
+                group, service, takenAt, volumeIds, complete, pointInTime, owners, checksums, datasets, paths);
+    }
+
+    /**
+     * Names what the state lacks of a path; empty if it lacks nothing.
+     *
+     * @param path relative to the copied directory; empty for all of it
+     */
+    public Optional<String> gap(String path) {
+        List<String> names = leftOut.stream()
+                .filter(name -> path.isEmpty() || (name + "/").startsWith(path + "/") || path.startsWith(name + "/"))
+                .toList();
+        if (names.isEmpty() && leftOut.size() < MOST_LEFT_OUT) {
+            return Optional.empty();
+        }
+        return Optional.of("the sync left out " + FileNames.shown(names.isEmpty() ? leftOut : names)
+                + (leftOut.size() < MOST_LEFT_OUT ? "" : " and others")
+                + ", so this state has an earlier version of them or none");
     }
 
     public String text() {

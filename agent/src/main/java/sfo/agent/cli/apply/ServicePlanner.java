@@ -12,7 +12,7 @@ import sfo.config.load.Section;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Names;
 
-/** Plans a group's auto-services. A changed service is recreated, which keeps its snapshots and copies. */
+/** Plans a group's auto-services. A changed service is replaced, which keeps its snapshots and copies. */
 record ServicePlanner(ApplyPlan plan) {
     void plan(Section file) {
         List<AutoService> before = plan.draft.services();
@@ -43,6 +43,9 @@ record ServicePlanner(ApplyPlan plan) {
         Optional<Integer> keepDeleted =
                 Values.number(object, "keep-deleted").or(() -> same.flatMap(AutoService::keepDeleted));
         Optional<Boolean> secrets = Values.flag(object, "secrets").or(() -> same.flatMap(AutoService::secrets));
+        Optional<AutoService.Retention> unchanged = same.filter(
+                        service -> service.kind() == AutoService.Kind.SYNC && keep == 0 && keepDays == 0)
+                .map(AutoService::retention);
         String pattern = Values.text(object, "pattern");
         int olderThan = Values.number(object, "older-than").orElse(0);
         long largerThan = object.value("larger-than", Sizes::file).orElse(0L);
@@ -57,7 +60,7 @@ record ServicePlanner(ApplyPlan plan) {
                                 on,
                                 at.orElseThrow(),
                                 zone,
-                                new AutoService.Retention(keep, keepDays),
+                                unchanged.orElseGet(() -> new AutoService.Retention(keep, keepDays)),
                                 path,
                                 to,
                                 deletes,
@@ -87,12 +90,11 @@ record ServicePlanner(ApplyPlan plan) {
                 .filter(other -> !other.name().equals(name))
                 .toList();
         plan.draft = AutoRules.with(plan.draft.withServices(others), wanted);
-        existing.ifPresent(former -> plan.run(new Arguments("auto destroy", plan.name, name)));
         Arguments create = new Arguments("auto create", plan.name, name).with(Entry.word(wanted.kind()), true);
         entry.values.keySet().removeAll(Set.of("name", "kind", "disabled"));
         entry.values.forEach(create::with);
         create.with("no-secrets", !wanted.secrets().orElse(true));
-        plan.run(create);
+        plan.run(create.with("replace", existing.isPresent()));
         if (!wanted.enabled()) {
             plan.run(new Arguments("auto disable", plan.name, name));
         }

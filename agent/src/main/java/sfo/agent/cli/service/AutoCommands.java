@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -103,11 +104,29 @@ final class AutoCommands extends CommandGroup {
 
     static final class CopyOptions {
         @Option(
+                names = "--keep",
+                paramLabel = "N",
+                description =
+                        "Keep at most N snapshots and delete older ones. Applies to --snap, and to the destination of a"
+                                + " --sync that uses send streams.")
+        @Nullable
+        Integer keep;
+
+        @Option(
+                names = "--keep-days",
+                paramLabel = "DAYS",
+                description =
+                        "Delete snapshots older than DAYS days, except the newest. Applies to the same services as --keep. Default for a new stream without --keep: "
+                                + AutoService.KEEP_DAYS + ".")
+        @Nullable
+        Integer keepDays;
+
+        @Option(
                 names = "--keep-deleted",
                 paramLabel = "DAYS",
                 description =
-                        "Keep the files that a sync with rsync deletes or overwrites for DAYS days, in .sfo/deleted at the destination. The states of that period can be restored. Default for a new service with --delete: "
-                                + AutoService.KEEP_DELETED_DAYS + ".")
+                        "Keep the files that a sync with rsync deletes or overwrites for DAYS days, in .sfo/deleted at the destination. The states of that period can be restored. Default for a new service: "
+                                + AutoService.KEEP_DAYS + ".")
         @Nullable
         Integer days;
 
@@ -120,6 +139,12 @@ final class AutoCommands extends CommandGroup {
                 names = "--no-secrets",
                 description = "Leave them out, as a new service does by default. A ZFS stream cannot.")
         boolean without;
+
+        Optional<Retention> retention() {
+            return keep == null && keepDays == null
+                    ? Optional.empty()
+                    : Optional.of(new Retention(keep == null ? 0 : keep, keepDays == null ? 0 : keepDays));
+        }
 
         Optional<Integer> keepDeleted() {
             return Optional.ofNullable(days);
@@ -174,7 +199,7 @@ final class AutoCommands extends CommandGroup {
             name = "create",
             description = {
                 "Create a scheduled auto-service.",
-                "The service fails over with the group.",
+                "The service fails over with the group, so every member must have access to its destination.",
                 "Only one service runs on a volume at a time, but a snapshot can start during a sync."
                         + " Runs missed during a failover or a pause are made"
                         + " up by a single run."
@@ -226,21 +251,6 @@ final class AutoCommands extends CommandGroup {
         String zone;
 
         @Option(
-                names = "--keep",
-                paramLabel = "N",
-                description =
-                        "Keep at most N snapshots and delete older ones. Applies to --snap, and to the destination of a"
-                                + " --sync that uses send streams.")
-        int keep;
-
-        @Option(
-                names = "--keep-days",
-                paramLabel = "DAYS",
-                description =
-                        "Delete snapshots older than DAYS days, except the newest. Applies to the same services as --keep.")
-        int keepDays;
-
-        @Option(
                 names = "--to",
                 paramLabel = "DESTINATION",
                 description = "The destination for --sync or --tier: /DIRECTORY (must exist on every member),"
@@ -285,6 +295,11 @@ final class AutoCommands extends CommandGroup {
                                 + " / is matched against the path.")
         String pattern = "";
 
+        @Option(
+                names = "--replace",
+                description = "Replace the service of this name. If the new one is refused, the old one stays.")
+        boolean replaces;
+
         @Override
         protected Answer run() {
             Names.name("group", group);
@@ -301,7 +316,7 @@ final class AutoCommands extends CommandGroup {
                     volume(volume, definition),
                     at,
                     zone == null ? ZoneId.systemDefault().getId() : zone,
-                    new Retention(keep, keepDays),
+                    copy.retention().orElse(Retention.NONE),
                     path,
                     to,
                     deletes,
@@ -310,42 +325,48 @@ final class AutoCommands extends CommandGroup {
                     session().now().truncatedTo(ChronoUnit.SECONDS),
                     copy.keepDeleted(),
                     copy.secrets());
-            AutoRules.with(definition, service);
+            AutoService complete = service.withNewDefaults();
+            UnaryOperator<GroupDefinition> change =
+                    now -> AutoRules.with(replaces ? AutoRules.without(now, name) : now, complete);
+            GroupDefinition changed = change.apply(definition);
             if (dryRun.on) {
                 return DryRun.of(
                         this,
                         group,
-                        now -> AutoRules.with(now, service),
+                        change,
                         "Schedule " + describe(service) + " at \"" + at + "\" in the time zone " + service.zone() + "."
-                                + Show.keeps(service.retention())
+                                + Show.keeps(complete)
                                         .map(kept -> " It keeps " + kept + ".")
                                         .orElse(""));
             }
-            Answer answer = create(definition, service.withNewDefaults());
+            Answer answer = create(changed, complete);
             // If an older agent cannot store the new defaults, create the service without them.
             return answer.exit() == ExitCode.REFUSED
                             && answer.reasons().stream().anyMatch(ReasonCode.UPGRADE_NEEDED::isOf)
-                    ? create(definition, service)
+                    ? create(changed, service)
                     : answer;
         }
 
         private Answer create(GroupDefinition definition, AutoService service) {
             Answer answer = session()
-                    .await(operations().services().createService(new Requests.NewService(group, service), operator()));
+                    .await(operations()
+                            .services()
+                            .createService(new Requests.NewService(group, service, replaces), operator()));
             return answer.exit() != ExitCode.DONE
                     ? answer
-                    : new Answer(
-                                    answer.exit(),
-                                    answer.text()
-                                            + keepsDeleted(service)
-                                                    .map(
-                                                            kept -> "\nThe destination keeps " + kept
-                                                                    + ". Each run keeps a whole version of every changed file and LUN.")
-                                                    .orElse(""),
-                                    answer.reasons(),
-                                    answer.body())
+                    : new Answer(answer.exit(), answer.text() + whatIsKept(service), answer.reasons(), answer.body())
                             .besides(CopyAdvice.forNew(definition, service));
         }
+    }
+
+    private static String whatIsKept(AutoService service) {
+        return keepsDeleted(service)
+                .map(kept -> kept + ". Each run keeps a whole version of every changed file and LUN")
+                .or(() -> Show.keeps(service)
+                        .filter(any -> service.kind() == Kind.SYNC)
+                        .map(kept -> "earlier states: " + kept))
+                .map(kept -> "\nThe destination keeps " + kept + ".")
+                .orElse("");
     }
 
     private static String describe(AutoService service) {
@@ -361,7 +382,10 @@ final class AutoCommands extends CommandGroup {
 
     @Command(
             name = "set",
-            description = "Change what the copy of a sync service contains, and stop any run in progress.",
+            description = {
+                "Change what a service copies and keeps, and stop any run in progress.",
+                "--keep and --keep-days replace both limits."
+            },
             footer = {"", "Example: sfo auto set g1 offsite --keep-deleted 30 --secrets"})
     static final class Change extends OnService {
         @Option(
@@ -377,8 +401,15 @@ final class AutoCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            if (copy.keepDeleted().isEmpty() && copy.secrets().isEmpty() && deletes == null) {
-                throw new Session.Usage("expected --delete, --no-delete, --keep-deleted, --secrets or --no-secrets");
+            if (copy.keepDeleted().isEmpty()
+                    && copy.retention().isEmpty()
+                    && copy.secrets().isEmpty()
+                    && deletes == null) {
+                throw new Session.Usage(
+                        "expected --delete, --no-delete, --keep, --keep-days, --keep-deleted, --secrets or --no-secrets");
+            }
+            if (copy.retention().equals(Optional.of(Retention.NONE))) {
+                throw new Session.Usage("expected at least 1 for --keep or --keep-days");
             }
             ServiceView view = found();
             return session()
@@ -388,6 +419,7 @@ final class AutoCommands extends CommandGroup {
                                     view.group(),
                                     view.service().name(),
                                     copy.keepDeleted(),
+                                    copy.retention(),
                                     copy.secrets(),
                                     Optional.ofNullable(deletes),
                                     operator()));
@@ -496,7 +528,7 @@ final class AutoCommands extends CommandGroup {
             if (s.kind() == Kind.SYNC) {
                 table.row("secrets", s.copiesSecrets() ? "included" : "left out");
             }
-            keeps(s.retention()).or(() -> keepsDeleted(s)).ifPresent(text -> table.row("keeps", text));
+            keeps(s).ifPresent(text -> table.row("keeps", text));
             moves(s.selection()).ifPresent(text -> table.row("moves", text));
             if (v.state() == Views.ServiceState.ELSEWHERE) {
                 table.row("runs", "shown only on the active appliance");
@@ -509,7 +541,8 @@ final class AutoCommands extends CommandGroup {
                     + table.text(session().console.width());
         }
 
-        private static Optional<String> keeps(Retention r) {
+        private static Optional<String> keeps(AutoService service) {
+            Retention r = service.retention();
             List<String> limits = new ArrayList<>();
             if (r.count() > 0) {
                 limits.add("at most " + r.count());
@@ -517,7 +550,7 @@ final class AutoCommands extends CommandGroup {
             if (r.days() > 0) {
                 limits.add("none older than " + r.days() + " days");
             }
-            return limits.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", limits));
+            return limits.isEmpty() ? keepsDeleted(service) : Optional.of(String.join(", ", limits));
         }
 
         private static Optional<String> moves(Selection s) {
@@ -561,7 +594,8 @@ final class AutoCommands extends CommandGroup {
 
     @Command(
             name = "adopt",
-            description = "Let a sync or tiering service write to a destination that holds another volume's data.",
+            description =
+                    "Let a sync or tiering service write to a destination that was replaced, or that holds another volume's data.",
             footer = {"", "Example: sfo auto adopt g1 offsite"})
     static final class Adopt extends OnService {
         @Option(

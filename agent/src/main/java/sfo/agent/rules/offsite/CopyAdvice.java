@@ -32,11 +32,15 @@ public final class CopyAdvice {
     }
 
     private static Optional<Reason> keepsNothing(GroupDefinition group, AutoService service, String first) {
-        return service.deletes() && service.keepDeleted().isEmpty()
+        return service.lacksRetention()
                 ? Optional.of(ReasonCode.COPY_KEEPS_NOTHING.warns(
-                        "auto-service " + service.name() + " keeps no deleted or overwritten files at "
-                                + service.destination(),
-                        first + "run: " + set(group, service) + " --keep-deleted " + AutoService.KEEP_DELETED_DAYS))
+                        "auto-service " + service.name() + " keeps no earlier state at " + service.destination()
+                                + ", so its next run replaces a good file with a damaged one",
+                        first + "run: " + set(group, service)
+                                + (Destination.parse(service.destination()).isStream()
+                                        ? " --keep-days "
+                                        : " --keep-deleted ")
+                                + AutoService.KEEP_DAYS))
                 : Optional.empty();
     }
 
@@ -80,6 +84,29 @@ public final class CopyAdvice {
                                 + " has no snapshots, so the copy will lack its LUNs and not be from one point in time",
                         "use a volume with btrfs or ZFS, or one that the agents mirror")));
         return reasons;
+    }
+
+    /**
+     * What the members' surveys say about their access to a new service's destination. A failed test of a remote one
+     * blocks. That of a local one only warns, because a disk can be attached to just one appliance. So does a missing
+     * test, so that a service can be created while a member is down.
+     */
+    public static List<Reason> access(GroupDefinition group, AutoService service, List<Views.SurveyView> surveys) {
+        boolean remote = Destination.parse(service.destination()).host().isPresent();
+        return Stream.concat(
+                        surveys.stream()
+                                .flatMap(survey -> survey.findings().stream())
+                                .filter(ReasonCode.DESTINATION_UNUSABLE::isOf)
+                                .map(reason -> remote ? reason.withWeight(Reason.Weight.BLOCKS) : reason),
+                        group.members().stream()
+                                .filter(member -> surveys.stream()
+                                        .noneMatch(survey -> survey.appliance().equals(member)
+                                                && survey.supports(Feature.DESTINATION_CHECKS)))
+                                .map(member -> ReasonCode.DESTINATION_UNUSABLE.warns(
+                                        member
+                                                + " has not tested its access to the destination, because it is not responding or runs an earlier release",
+                                        "when it is back and upgraded, run: sfo check " + group.name())))
+                .toList();
     }
 
     private static String set(GroupDefinition group, AutoService service) {

@@ -119,6 +119,8 @@ public record CopySet(List<CopyManifest> copies) {
                 .filter(copy -> !copy.owners())
                 .forEach(
                         copy -> lost.add("the copy of volume " + copy.service().volume() + " lacks the files' owners"));
+        copies.forEach(copy -> copy.gap("")
+                .ifPresent(gap -> lost.add("volume " + copy.service().volume() + ": " + gap)));
         return lost;
     }
 

@@ -303,6 +303,25 @@ class ApplyPlanTest {
                 .contains("--keep-deleted=0", "--no-secrets");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"/b", "btrfs:///b"})
+    void aFileWithoutRetentionChangesNeitherAnEarlierNorANewSync(String to) throws IOException {
+        String file = BARE
+                + "volumes = [ { name = tank, size = 1G, fs = btrfs } ]\nauto-services = [ { name = c, kind = sync, at = \"@daily\", to = \"%s\" } ]"
+                        .formatted(to);
+        GroupDefinition earlier = apply(file);
+        assertThat(earlier.services().get(0).lacksRetention()).isTrue();
+        assertThat(plan(file).steps()).isEmpty();
+
+        groups = List.of(earlier.withServices(List.of(earlier.services().get(0).withNewDefaults())));
+        assertThat(plan(file).steps()).isEmpty();
+        assertThat(plan(file.replace("@daily", "@hourly")).steps())
+                .as("one step, so that a refusal leaves the service")
+                .singleElement()
+                .asString()
+                .contains("--replace", "=30");
+    }
+
     @Test
     void aRestoreOnOtherAppliancesCreatesOnlyTheGroupAndItsVolumes() throws IOException {
         GroupDefinition old = plan(FULL).draft;

@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
@@ -20,6 +22,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
@@ -70,7 +73,8 @@ class CopyRulesTest {
                 true,
                 true,
                 Map.of(),
-                Map.of());
+                Map.of(),
+                List.of());
     }
 
     private static Views.SurveyView survey(List<String> features) {
@@ -121,6 +125,70 @@ class CopyRulesTest {
         assertThat(CopyAdvice.forCheck(before, List.of(survey(List.of())))).isEmpty();
         assertThat(Prerequisites.toVote(before, survey(List.of()))).isEmpty();
         assertThat(Prerequisites.toVote(after, survey(List.of()))).isPresent();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "v:/b,--keep-deleted",
+        "rsync://v/b,--keep-deleted",
+        "btrfs://v/b,--keep-days",
+        "zfs://v/p/b,--keep-days"
+    })
+    void everyNewSyncKeeps30DaysAndAnEarlierOneIsReported(String to, String option) {
+        AutoService earlier = sync("tank", "", to);
+        AutoService made = earlier.withNewDefaults();
+        assertThat(made.keepDeleted().orElse(made.retention().days())).isEqualTo(30);
+        assertThat(CopyAdvice.forCheck(GROUP.withServices(List.of(earlier)), List.of(survey(Feature.supported()))))
+                .extracting(Reason::mend)
+                .containsExactly("run: sfo auto set g1 copy " + option + " 30");
+        assertThat(CopyAdvice.forCheck(GROUP.withServices(List.of(made)), List.of(survey(Feature.supported()))))
+                .isEmpty();
+    }
+
+    @Test
+    void aChosenRetentionIsNotExtended() {
+        AutoService.Retention two = new AutoService.Retention(2, 0);
+        assertThat(sync("tank", "", "zfs://v/p/b")
+                        .withRetention(two)
+                        .withNewDefaults()
+                        .retention())
+                .isEqualTo(two);
+        assertThat(sync("tank", "", "/b")
+                        .withCopyOptions(Optional.of(0), Optional.empty())
+                        .withNewDefaults()
+                        .keepDeleted())
+                .contains(0);
+    }
+
+    @Test
+    void onlyAFailedTestOfARemoteDestinationBlocks() {
+        AutoService remote = sync("tank", "", "v:/b");
+        Views.SurveyView denied =
+                survey(Feature.supported()).withFindings(List.of(ReasonCode.DESTINATION_UNUSABLE.warns("denied", "")));
+        assertThat(CopyAdvice.access(GROUP, remote, List.of(denied)))
+                .extracting(Reason::weight)
+                .containsExactly(Reason.Weight.BLOCKS, Reason.Weight.WARNS);
+        assertThat(CopyAdvice.access(GROUP, sync("tank", "", "/b"), List.of(denied)))
+                .extracting(Reason::weight)
+                .containsExactly(Reason.Weight.WARNS, Reason.Weight.WARNS);
+        assertThat(CopyAdvice.access(GROUP, remote, List.of(survey(List.of()))))
+                .extracting(Reason::weight)
+                .containsExactly(Reason.Weight.WARNS, Reason.Weight.WARNS);
+    }
+
+    @Test
+    void aStateNamesWhatItLacksOfAPath() {
+        CopyManifest whole = copy(GROUP, "docs", "", 1, 1);
+        CopyManifest partial =
+                CopyManifest.parse(whole.withLeftOut(List.of("data/photos")).text());
+        assertThat(whole.text())
+                .as("the form whose digest earlier releases stored")
+                .doesNotContain("leftOut");
+        assertThat(new CopySet(List.of(partial)).losses()).anyMatch(loss -> loss.contains("data/photos"));
+        assertThat(List.of("", "data", "data/photos", "data/photos/1"))
+                .allMatch(path -> partial.gap(path).isPresent());
+        assertThat(List.of("data/photo", "data/photos2", "luns"))
+                .allMatch(path -> partial.gap(path).isEmpty());
     }
 
     @Test

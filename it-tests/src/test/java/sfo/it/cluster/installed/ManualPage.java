@@ -62,12 +62,17 @@ public final class ManualPage {
                 Unchecked.get(() -> Files.readString(Distribution.CHECKOUT.resolve("agent/docs/" + path))));
     }
 
+    /** The cluster has no off-site host, so a directory that every Debian system has stands in for it. */
+    private static ManualPage production() {
+        return new ManualPage(read("start/production.md").text.replace("root@vault:/srv/tank", "/var/backups"));
+    }
+
     public static ManualPage productionWithWitness() {
-        return read("start/production.md").without("With a file share");
+        return production().without("With a file share");
     }
 
     public static ManualPage productionWithTiebreaker() {
-        return read("start/production.md").without("With a witness");
+        return production().without("With a witness");
     }
 
     /** The part from a heading that begins with these words to the next heading. */

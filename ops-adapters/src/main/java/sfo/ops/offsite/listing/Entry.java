@@ -21,7 +21,7 @@ import sfo.ops.snapshot.files.Tree;
  * @param path relative to the tree's root, and {@linkplain #escape escaped}; empty for the root
  * @param link the same for all names of a file with hard links; otherwise empty
  * @param version the inode's number and change time, which clients cannot set
- * @param sum the MD5 of a regular file; empty if the file changed while it was copied
+ * @param sum the MD5 of a regular file; empty if the file changed while it was copied, or was left out
  */
 public record Entry(String path, Metadata metadata, long size, String link, String version, String sum) {
     /** Begins the version of a file that changed so recently that another change could get the same time. */

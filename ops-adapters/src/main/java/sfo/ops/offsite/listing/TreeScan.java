@@ -7,6 +7,7 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -22,7 +23,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -39,6 +43,9 @@ public final class TreeScan {
     /** The size from which md5sum is faster than this process, including its start. */
     private static final long LARGE = 8L << 20;
 
+    /** The exit code of xargs if its command has failed, rather than been killed. */
+    private static final int COMMAND_FAILED = 123;
+
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
     /** Covers file systems that store whole seconds. */
@@ -49,6 +56,7 @@ public final class TreeScan {
     private final Cancellation cancellation;
     private final Call call;
     private final List<Object> devices = new ArrayList<>();
+    private final SortedSet<String> unreadable = new TreeSet<>();
     private long checked = System.nanoTime();
 
     /**
@@ -63,6 +71,18 @@ public final class TreeScan {
         this.tree = new Tree(root.toRealPath());
         this.cancellation = cancellation;
         this.call = call;
+    }
+
+    /** The escaped paths of the files and directories that could not be read so far. */
+    public SortedSet<String> unreadable() {
+        return unreadable;
+    }
+
+    private void noteUnreadable(String path, Object cause) {
+        if (unreadable.add(path)) {
+            LoggerFactory.getLogger(TreeScan.class)
+                    .warn("Cannot read {} in {}: {}", Entry.shown(path), tree.root(), cause.toString());
+        }
     }
 
     /**
@@ -111,21 +131,28 @@ public final class TreeScan {
             }
         } catch (NoSuchFileException | NotDirectoryException removed) {
             // A client has removed the directory from a tree that is not a snapshot.
-        } catch (DirectoryIteratorException e) {
-            throw new IOException(e.getMessage(), e);
+        } catch (DirectoryIteratorException | FileSystemException e) {
+            if (directory.equals(Tree.TOP)) {
+                throw new IOException(e.getMessage(), e);
+            }
+            noteUnreadable(escaped(directory), e);
         }
         return tooLong;
     }
 
     /** Returns whether the entry is a directory. */
     private boolean write(Path path, Limits limits, Instant began, Writer out) throws IOException {
+        Entry entry;
         try {
-            Entry entry = entry(path, limits, began);
-            out.write(entry.line() + "\n");
-            return entry.metadata().isDirectory();
+            entry = entry(path, limits, began);
         } catch (NoSuchFileException removed) {
             return false;
+        } catch (IOException e) {
+            noteUnreadable(escaped(path), e);
+            return false;
         }
+        out.write(entry.line() + "\n");
+        return entry.metadata().isDirectory();
     }
 
     private Object device(Path path) throws IOException {
@@ -186,16 +213,19 @@ public final class TreeScan {
         }
     }
 
-    /** Returns an empty sum for a file that has gone. */
+    /** Returns an empty sum for a file that has gone or cannot be read. */
     private String sum(Entry entry, Path scratch) throws IOException, HostException {
         Path file = tree.at(Entry.inTree(entry.path()));
         if (entry.size() >= LARGE) {
             // The name goes through a file, because it need not be valid UTF-8.
             Files.write(scratch, Tree.terminated(file));
             Exec.Output output = exec.run(call, "xargs", "-0", "-a", scratch.toString(), "md5sum", "-z", "--");
-            if (!output.ok() && Files.isRegularFile(file)) {
+            if (!output.ok() && output.exit() != COMMAND_FAILED) {
                 throw new HostException("cannot read " + Entry.shown(entry.path()) + ": "
                         + output.err().strip());
+            }
+            if (!output.ok() && !Files.notExists(file)) {
+                noteUnreadable(entry.path(), output.err().strip());
             }
             return output.ok() ? output.out().substring(0, 32) : "";
         }
@@ -205,8 +235,32 @@ public final class TreeScan {
             return HexFormat.of().formatHex(md5.digest());
         } catch (NoSuchFileException removed) {
             return "";
+        } catch (IOException e) {
+            noteUnreadable(entry.path(), e);
+            return "";
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
+        }
+    }
+
+    /**
+     * Rewrites the entries of files whose content was not copied. Each stands for the version that the destination still
+     * has, so it gets that version's metadata if the earlier listing has it, and no checksum.
+     */
+    public static void revert(Listing files, Set<String> paths, Listing earlier, Listing into)
+            throws IOException, HostException {
+        try (Listing.Cursor known = earlier.cursor();
+                Writer out = into.writer()) {
+            files.forEach(entry -> {
+                Entry kept = entry;
+                if (entry.metadata().isFile() && paths.contains(entry.path())) {
+                    Entry old = known.entry(entry.path())
+                            .filter(it -> it.metadata().isFile())
+                            .orElse(entry);
+                    kept = new Entry(old.path(), old.metadata(), old.size(), "", old.version(), "");
+                }
+                out.write(kept.line() + "\n");
+            });
         }
     }
 

@@ -60,14 +60,17 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
     public void fetch(SiteCopies.Copy copy, String path, boolean acceptLoss, VolumeSnapshots.Download download)
             throws HostException {
         String top = copy.manifest().directory();
-        source(copy.location())
-                .fetch(
-                        copy,
-                        Path.of("/", top).relativize(Path.of("/", path)).toString(),
-                        CopySource.Target.directory(download.directory(), top),
-                        acceptLoss,
-                        download::check,
-                        download.call());
+        String within = Path.of("/", top).relativize(Path.of("/", path)).toString();
+        CopySource source = source(copy.location());
+        source.requireWhole(
+                acceptLoss ? List.of() : copy.manifest().gap(within).stream().toList());
+        source.fetch(
+                copy,
+                within,
+                CopySource.Target.directory(download.directory(), top),
+                acceptLoss,
+                download::check,
+                download.call());
     }
 
     /** Advice for an operator who has named a directory inside a copy. */

@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.server.RunFiles;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
 
@@ -163,22 +162,23 @@ public final class BtrfsVolume implements SnapshotVolume {
             // Try to free the space of a partial copy. It may not exist, or the destination may be unreachable.
             Exec.Output removed =
                     exec.run(call, command(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
-            throw new HostException("cannot send snapshot " + name + " to " + to.text() + ": "
+            String message = "cannot send snapshot " + name + " to " + to.text() + ": "
                     + output.err().strip()
                     + (removed.ok()
                             ? ""
                             : "; if a partial copy remains there, run: btrfs subvolume delete " + to.text() + "/"
-                                    + name));
+                                    + name);
+            throw removed.ok() && output.err().contains("send ioctl failed with -5:")
+                    ? new Unreadable(message)
+                    : new HostException(message);
         }
         exec.need(call, command(to, "btrfs", "filesystem", "sync", to.text()), "");
     }
 
     @Override
-    public void redact(String name, List<String> directories, Call call) throws HostException {
+    public void edit(String name, Edit edit, Call call) throws HostException {
         exec.need(call, "btrfs", "property", "set", "-ts", path(name).toString(), "ro", "false");
-        for (String directory : directories) {
-            RunFiles.delete(path(name).resolve(directory));
-        }
+        edit.apply(path(name));
         exec.need(call, "btrfs", "filesystem", "sync", root.toString());
         exec.need(call, "btrfs", "property", "set", "-ts", path(name).toString(), "ro", "true");
     }

@@ -17,6 +17,7 @@ import sfo.ops.volume.snapshot.ManifestProperties;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
+import sfo.protocol.model.FileNames;
 
 /** A dataset of an imported ZFS pool with its descendants, or a whole pool with all its datasets. */
 public final class PoolVolume implements SnapshotVolume {
@@ -162,12 +163,36 @@ public final class PoolVolume implements SnapshotVolume {
                 there.need(call, "zfs", "rename", into, into + "-until-" + name);
                 bases = basesByDataset(all, to, call);
             }
-            zfs.send(snapshot, from, there, into, call);
+            try {
+                zfs.send(snapshot, from, there, into, call);
+            } catch (HostException e) {
+                throw withDamagedFiles(e, call);
+            }
             if (dataset.equals(root) && from.isEmpty()) {
                 // Make the copy read-only, because a change to it would make the next incremental receive fail.
                 there.set("readonly", "on", into, call);
             }
         }
+    }
+
+    /** Adds the files that stop every stream, because ZFS cannot leave a file out of one. */
+    private HostException withDamagedFiles(HostException failure, Call call) throws HostException {
+        List<String> files = zfs.run(call, "zpool", "status", "-v", pool)
+                .out()
+                .lines()
+                .dropWhile(line -> !line.startsWith("errors: Permanent errors"))
+                .skip(1)
+                .map(String::strip)
+                .filter(line -> !line.isEmpty())
+                .toList();
+        return files.isEmpty()
+                ? failure
+                : new HostException(
+                        failure.getMessage()
+                                + ". A ZFS stream cannot leave out unreadable files, and the pool has these: "
+                                + FileNames.shown(files)
+                                + ". Restore or delete them, or add a sync with rsync, which copies the other files",
+                        failure);
     }
 
     @Override

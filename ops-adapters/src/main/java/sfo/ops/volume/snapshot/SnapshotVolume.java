@@ -56,8 +56,23 @@ public interface SnapshotVolume extends Snapshots {
      */
     void send(String name, Optional<String> since, Destination to, Call call) throws HostException;
 
-    /** Deletes directories from a snapshot that has not been sent yet. */
-    default void redact(String name, List<String> directories, Call call) throws HostException {
+    /** A send has failed on data that cannot be read, and can be repeated after an {@link #edit}. */
+    final class Unreadable extends HostException {
+        private static final long serialVersionUID = 1L;
+
+        public Unreadable(String message) {
+            super(message);
+        }
+    }
+
+    /** A change to the files of a snapshot. */
+    @FunctionalInterface
+    interface Edit {
+        void apply(Path root) throws HostException;
+    }
+
+    /** Changes a snapshot that has not been sent yet. */
+    default void edit(String name, Edit edit, Call call) throws HostException {
         throw new HostException("the snapshots of this volume cannot be changed");
     }
 

@@ -244,7 +244,12 @@ find data -exec sh -c 'for f; do getfattr -hd -m - "$f" | paste -s; done' sh {} 
                 "-ec",
                 "cd " + dir
                         + "/tank/data; echo one >file; for i in {1..30}; do d=$(printf '[%0200d' $i); mkdir $d; cd $d; done");
-        assertThat(host.syncRestorable(group, service, call())).contains("1 paths");
+        assertThat(host.syncRestorable(group, service, call()).summary()).contains("a path of more than");
+        assertThat(restores.find("g1", service.destination(), call())
+                        .get(0)
+                        .manifest()
+                        .leftOut())
+                .hasSize(1);
         assertThat(restores.check(
                                 restores.find("g1", service.destination(), call())
                                         .get(0),

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,10 +19,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.api.SiteCopies.Content;
 import sfo.ops.api.SiteCopies.Copy;
+import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.autoservice.Services;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
@@ -104,10 +107,10 @@ class RoundTripTest extends Sandbox {
                                 group,
                                 service,
                                 service.snapshotAt(Instant.now()),
-                                host.sent("g1", service, call()).stream().findFirst(),
+                                host.sent("g1", service, call()).stream().max(Comparator.naturalOrder()),
                                 call())
-                        .toString()
-                : host.syncRestorable(group, service, call());
+                        .summary()
+                : host.syncRestorable(group, service, call()).summary();
     }
 
     private List<Copy> find(String location) throws HostException {
@@ -268,7 +271,8 @@ class RoundTripTest extends Sandbox {
                 true,
                 true,
                 RsyncCopy.checksums(exec, meta, call()),
-                Map.of());
+                Map.of(),
+                List.of());
         Files.writeString(meta.resolve(RsyncCopy.MANIFEST), earlier.text());
         Files.writeString(meta.resolve(RsyncCopy.BEGUN), earlier.takenAt().toString());
 
@@ -283,6 +287,82 @@ class RoundTripTest extends Sandbox {
         sync("old", service(vault));
         assertThat(defects()).isEmpty();
         assertThat(meta.resolve(RsyncCopy.FILE_SUMS)).doesNotExist();
+    }
+
+    private record Download(Path directory, Call call) implements VolumeSnapshots.Download {
+        @Override
+        public void check() {}
+    }
+
+    /** Writes a file of the old volume, and damages it on the disk. */
+    private void writeRotten(String path, int kibibytes) throws IOException {
+        String text = "the record of " + path + " that will rot ";
+        sh("{ printf %s \"$0\"; head -c $1K /dev/zero; } >old/$2; umount old", text, kibibytes, path);
+        corrupt(dir.resolve("old.img"), text);
+        sh("mount -o loop old.img old");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "backup@vault:", "btrfs://"})
+    void leavesOutUnreadableFilesAndKeepsTheirEarlierVersions(String to) throws Exception {
+        AutoService service = to.startsWith("btrfs")
+                ? service(to + vault)
+                : service(to + vault).withCopyOptions(Optional.of(0), Optional.empty());
+        sh("cd old/data; echo good-photo >photo; echo good-draft >draft");
+        sync("old", service);
+        sh("cd old/data; mv draft final; echo today >report");
+        writeRotten("data/photo", 64);
+        writeRotten("data/final", 9 << 10);
+
+        for (int run = 0; run < 2; run++) {
+            assertThat(sync("old", service)).contains("read errors: data/final, data/photo");
+        }
+        assertThat(sh("find vault -name photo -o -name draft | xargs cat")).contains("good-photo", "good-draft");
+        List<Copy> copies = find(to + vault);
+        assertThat(copies.get(0).manifest().leftOut()).containsExactly("data/final", "data/photo");
+        assertThat(restores.check(copies.get(0), call()).defects()).isEmpty();
+        Download download = new Download(Files.createDirectory(dir.resolve("fetched")), call());
+        assertThatThrownBy(() -> restores.fetch(copies.get(0), "data", false, download))
+                .hasMessageContaining("left out data/final, data/photo");
+        restores.fetch(copies.get(0), "data/report", false, download);
+        assertThat(dir.resolve("fetched/data/report")).hasContent("today");
+        restores.restore(group, TANK, copies, call());
+        assertThat(dir.resolve("new/data/report")).hasContent("today");
+        assertThat(dir.resolve("new/data/final")).doesNotExist();
+        if (!to.startsWith("btrfs")) {
+            assertThat(dir.resolve("new/data/photo")).hasContent("good-photo");
+        }
+
+        sh("cd old/data; rm final; echo repaired >photo");
+        assertThat(sync("old", service)).doesNotContain("read errors");
+        assertThat(find(to + vault).get(0).manifest().leftOut()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void restoresAttributesThatTheDestinationCannotStore(boolean deletes) throws Exception {
+        Path ext4 = mountNew("ext4", "ext4", 64);
+        Files.setAttribute(dir.resolve("old/data/file"), "user:DosStream.large", new byte[6000]);
+        sh("rm old/luns/vm");
+        AutoService service = service(ext4.toString()).withDeletes(deletes);
+        assertThat(sync("old", service)).contains("attributes of data/").doesNotContain("replaced");
+        List<Copy> copies = find(ext4.toString());
+        assertThat(copies.get(0).manifest().leftOut()).isEmpty();
+        assertThat(restores.check(copies.get(0), call()).defects()).isEmpty();
+        restores.restore(group, TANK, copies, call());
+        assertThat(sh("rsync -naHAXicO --delete --exclude=/.s* old/ new/")).isEmpty();
+    }
+
+    @Test
+    void leavesOutAFileThatTheDestinationRefuses() throws HostException {
+        sh("echo first >old/data/Büro");
+        sync("old", service(vault));
+        sh("chattr +i vault/copy/data/Büro; echo second >old/data/Büro; echo today >old/data/report");
+        assertThat(sync("old", service(vault))).contains("failed to copy them: data/Büro");
+        assertThat(find(vault).get(0).manifest().leftOut()).containsExactly("data/Büro");
+        assertThat(defects()).isEmpty();
+        restores.restore(group, TANK, find(vault), call());
+        assertThat(sh("cd new/data; cat Büro report").lines()).containsExactly("first", "today");
     }
 
     @Test

@@ -237,6 +237,17 @@ class PoolVolumeTest extends Sandbox {
     }
 
     @Test
+    void aFailedStreamNamesTheUnreadableFile() throws Exception {
+        write("tank/photo", RECORD.repeat(5000));
+        volume.take("s1", call());
+        zfs("zpool", "export", "g1.tank");
+        corrupt(dir.resolve("tank.image"), RECORD + RECORD);
+        zfs("zpool", "import", "-d", dir.toString(), "g1.tank");
+        assertThatThrownBy(() -> volume.send("s1", Optional.empty(), THERE, call()))
+                .hasMessageContaining("/photo");
+    }
+
+    @Test
     void rsyncCopiesMountedChildDatasetsAndNamesUnmountedOnes() throws Exception {
         zfs("zfs", "create", "-p", "g1.tank/data/home");
         zfs("zfs", "create", "-o", "mountpoint=none", "g1.tank/unrelated");

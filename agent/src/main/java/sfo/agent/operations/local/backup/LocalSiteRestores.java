@@ -96,7 +96,8 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
                                     copy.manifest().service().volume(),
                                     location,
                                     SnapshotName.stamp(copy.manifest().takenAt()),
-                                    copy.manifest().takenAt())));
+                                    copy.manifest().takenAt(),
+                                    copy.manifest().leftOut())));
                 }
             } catch (HostException e) {
                 return refusal(group, ReasonCode.COPY_UNUSABLE.blocks(String.valueOf(e.getMessage()), ""));

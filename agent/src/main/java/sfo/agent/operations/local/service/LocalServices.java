@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import sfo.agent.group.Groups;
@@ -18,6 +19,7 @@ import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HostAction;
 import sfo.agent.rules.definition.AutoRules;
+import sfo.agent.rules.offsite.CopyAdvice;
 import sfo.agent.rules.service.SnapshotCosts;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -29,6 +31,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Reason;
 
 /** Changes a group's auto-services, and reports their runs on the active appliance. */
 public final class LocalServices implements ServiceOperations {
@@ -49,7 +52,8 @@ public final class LocalServices implements ServiceOperations {
     public CompletionStage<Answer> createService(Requests.NewService n, Operator by) {
         String group = n.group();
         AutoService service = n.service();
-        UnaryOperator<GroupDefinition> change = d -> AutoRules.with(d, service);
+        UnaryOperator<GroupDefinition> change =
+                d -> AutoRules.with(n.replaces() ? AutoRules.without(d, service.name()) : d, service);
         String done =
                 "auto-service " + service.name() + " is scheduled; see: sfo auto show " + group + " " + service.name();
         return access.ifPossible(
@@ -58,11 +62,33 @@ public final class LocalServices implements ServiceOperations {
                 now -> refusal(group, service)
                         .thenCompose(refusal -> refusal.isPresent()
                                 ? CompletableFuture.completedFuture(refusal.get())
-                                : access.change(group, change, done, by)
+                                : ifAccessible(now, service, () -> access.change(group, change, done, by))
                                         .thenCompose(answer -> answer.exit() == ExitCode.DONE
                                                         && service.kind() == AutoService.Kind.SNAP
                                                 ? withCosts(answer, new SnapshotCosts(change.apply(now), service))
                                                 : CompletableFuture.completedFuture(answer))));
+    }
+
+    /** Creates the service unless a member cannot reach its remote destination. */
+    private CompletionStage<Answer> ifAccessible(
+            GroupDefinition group, AutoService service, Supplier<CompletionStage<Answer>> create) {
+        if (service.destination().isEmpty()) {
+            return create.get();
+        }
+        return access.silentPeers()
+                .thenCompose(silent -> access.survey(
+                        group.members().stream()
+                                .filter(member -> !silent.contains(member))
+                                .toList(),
+                        false,
+                        Optional.of(group.withServices(List.of(service))),
+                        true))
+                .thenApply(surveys -> CopyAdvice.access(group, service, surveys))
+                .thenCompose(found -> found.stream().anyMatch(reason -> reason.weight() == Reason.Weight.BLOCKS)
+                        ? CompletableFuture.completedFuture(Answer.refused(
+                                "Every member needs access to " + service.destination() + ". No changes were made.",
+                                found))
+                        : create.get().thenApply(answer -> answer.besides(found)));
     }
 
     private CompletionStage<Answer> withCosts(Answer created, SnapshotCosts costs) {
@@ -114,12 +140,14 @@ public final class LocalServices implements ServiceOperations {
             String group,
             String name,
             Optional<Integer> keepDeleted,
+            Optional<AutoService.Retention> retention,
             Optional<Boolean> secrets,
             Optional<Boolean> deletes,
             Operator by) {
         UnaryOperator<GroupDefinition> change = d -> {
             AutoService kept = AutoRules.need(d, name).withCopyOptions(keepDeleted, secrets);
-            AutoService changed = deletes.map(kept::withDeletes).orElse(kept);
+            AutoService limited = retention.map(kept::withRetention).orElse(kept);
+            AutoService changed = deletes.map(limited::withDeletes).orElse(limited);
             return d.withServices(d.services().stream()
                     .map(service -> service.name().equals(name) ? changed : service)
                     .toList());
@@ -131,7 +159,8 @@ public final class LocalServices implements ServiceOperations {
                         group,
                         change,
                         "auto-service " + name
-                                + " was changed; this applies from its next run, and not to snapshots that it has already sent",
+                                + " was changed; this applies from its next run"
+                                + (secrets.isPresent() ? ", and not to snapshots that it has already sent" : ""),
                         by));
     }
 
