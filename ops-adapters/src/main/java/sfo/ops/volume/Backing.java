@@ -320,7 +320,8 @@ public record Backing(Path path, Volume volume) {
         }
     }
 
-    private FileChannel open() throws IOException {
+    /** Opens the backing for reading, with direct I/O if possible. */
+    public FileChannel open() throws IOException {
         Optional<FileChannel> directly = openDirectly();
         return directly.isPresent() ? directly.get() : FileChannel.open(path, StandardOpenOption.READ);
     }

@@ -168,7 +168,9 @@ public final class ExistingDisk {
         if (Exec.find("zdb").isPresent() && PoolLabel.read(zfs, path, call).isPresent()) {
             return FileSystem.ZFS;
         }
-        throw new HostException(path + " holds no recognizable file system or pool; to format it, omit --keep-data");
+        throw new HostException(
+                path
+                        + " holds no recognizable file system or pool; to erase and format it, replace --keep-data with --wipe");
     }
 
     private void needSingleBtrfs(Call call) throws HostException {

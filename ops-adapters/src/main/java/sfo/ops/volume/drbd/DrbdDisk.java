@@ -8,9 +8,11 @@ import java.util.function.Function;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskContent;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.disk.DeviceId;
+import sfo.ops.volume.disk.DiskSamples;
 import sfo.protocol.model.Volume;
 
 /**
@@ -111,11 +113,33 @@ final class DrbdDisk {
     void requireBlank(Volume volume, Call call) throws HostException {
         Path device = device(volume, call);
         DiskContent found = DiskContent.read(exec, device, volume, call);
-        if (!found.isBlank()) {
+        Optional<String> data =
+                found.isBlank() ? dataBeforeMetadata(new Backing(device, volume), call) : Optional.of(found.describe());
+        if (data.isPresent()) {
             String resource = DrbdVolume.resource(volume);
-            throw new HostException(device + " holds " + found.describe() + ", and DRBD resource " + resource
+            throw new HostException(device + " holds " + data.get() + ", and DRBD resource " + resource
                     + " is Inconsistent there, so connecting would overwrite it. To allow that, run on that appliance:"
                     + " drbdadm adjust " + resource);
+        }
+    }
+
+    /** Internal metadata ends the disk. Its bitmap takes 1/32,768 of the disk for each of at most 32 peers. */
+    private static Optional<String> dataBeforeMetadata(Backing disk, Call call) throws HostException {
+        long bytes = disk.bytes();
+        return new DiskSamples(disk).dataBefore(bytes - bytes / 1024 - (1 << 20), call);
+    }
+
+    /** Refuses to format the device of a resource that was configured by hand, if it holds unidentified data. */
+    void requireFormattable(Path device, Volume volume, Call call) throws HostException {
+        if (volume.managedDrbd().isEmpty()
+                && DiskContent.read(exec, device, volume, call).isBlank()) {
+            Optional<String> data = new DiskSamples(new Backing(device, volume)).data(call);
+            if (data.isPresent()) {
+                String resource = DrbdVolume.resource(volume);
+                throw new HostException(device + " holds " + data.get() + ", and was not changed. To erase it on both"
+                        + " appliances, run: drbdadm primary " + resource + " && blkdiscard --zeroout " + device
+                        + " && drbdadm secondary " + resource);
+            }
         }
     }
 

@@ -585,7 +585,9 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         Path point = data.resolve(group).resolve(volume.name() + ".format");
-        FileSystems.makeIfNone(exec, device(volume, call), group, volume, point, call);
+        Path device = device(volume, call);
+        side(group, volume.name()).disk.requireFormattable(device, volume, call);
+        FileSystems.makeIfNone(exec, device, group, volume, point, call);
     }
 
     /** The DRBD device by its minor number, because the named links depend on udev. */

@@ -15,6 +15,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DrbdProvider;
+import sfo.ops.volume.disk.DiskSamples;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.fs.FileSystemExtent;
@@ -176,6 +177,9 @@ final class DrbdProvisioning implements DrbdProvider {
             backing.needUnused();
         }
         String found = wipe ? "" : backing.signatures(exec, call);
+        if (!wipe && found.isEmpty()) {
+            found = new DiskSamples(backing).data(call).orElse("");
+        }
         // Accept a disk that holds only the DRBD metadata from an interrupted creation of this volume.
         boolean unfinished =
                 sameDisk && found.equals("drbd") && side.file.need().claim().isNone();
@@ -268,6 +272,7 @@ final class DrbdProvisioning implements DrbdProvider {
                 removeFormer(side, volume, call);
             }
             backing(volume).wipeSignatures(exec, call);
+            new DiskSamples(backing(volume)).eraseFrom(0, call);
         }
     }
 
@@ -342,18 +347,20 @@ final class DrbdProvisioning implements DrbdProvider {
                     || (side.keeping.isSet() && side.disk.isSame(backing(volume).path(), volume, call));
             stop(side, volume, call);
             if (attached) {
-                exec.need(
-                        call,
-                        "wipefs",
-                        "--all",
-                        "--types",
-                        "drbd",
-                        "--",
-                        backing(side.file.need().volume()).path().toString());
+                eraseMetadata(backing(side.file.need().volume()), call);
             }
             side.protection.forget();
             removeFormer(side, volume, call);
         }
         files.forgetSecret(side.file.group, volume);
+    }
+
+    private void eraseMetadata(Backing backing, Call call) throws HostException {
+        exec.need(
+                call, "wipefs", "--all", "--types", "drbd", "--", backing.path().toString());
+        if (backing.signatures(exec, call).isEmpty()) {
+            // The rest of the metadata would keep a disk that never received a file system from counting as blank.
+            new DiskSamples(backing).eraseFrom(ManagedDrbd.capacity(backing.bytes()), call);
+        }
     }
 }

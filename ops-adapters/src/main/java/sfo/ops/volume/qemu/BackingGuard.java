@@ -16,6 +16,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskContent;
 import sfo.ops.volume.DiskProbe;
+import sfo.ops.volume.disk.DiskSamples;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Fault;
@@ -51,11 +52,16 @@ final class BackingGuard {
             throw new HostException(path() + " is not empty (" + found + "); to erase it, add --wipe;"
                     + " to create a volume from its data, add --keep-data on the appliance that has the data");
         }
+        Optional<String> data = backing.isDevice() ? new DiskSamples(backing).data(call) : Optional.empty();
+        if (data.isPresent()) {
+            throw new HostException(path() + " is not empty (" + data.get() + "); to erase it, add --wipe");
+        }
     }
 
     void wipe(Call call) throws HostException {
         if (backing.isDevice()) {
             backing.wipeSignatures(exec, call);
+            new DiskSamples(backing).eraseFrom(0, call);
         } else if (backing.hasData()) {
             try (FileChannel channel = FileChannel.open(backing.path(), StandardOpenOption.WRITE)) {
                 channel.truncate(0);
@@ -100,9 +106,7 @@ final class BackingGuard {
         needPresent();
         boolean open = side.coreDaemon.running();
         if (!Files.exists(file)) {
-            boolean blank = (sync == Sync.NEW || sync == Sync.INCONSISTENT)
-                    && content(call).isBlank();
-            if (!open && !blank) {
+            if (!open && !((sync == Sync.NEW || sync == Sync.INCONSISTENT) && isBlank(call))) {
                 needVolume(call);
             }
             record(call);
@@ -122,6 +126,26 @@ final class BackingGuard {
                         + (!found.content().isEmpty() && expected.content().equals(found.content())
                                 ? ". If it is an up-to-date copy, remove " + file
                                 : ""));
+            }
+        }
+    }
+
+    /**
+     * As {@link #verify}, before a primary may write to the backing. A new device must still be blank, because a spare's
+     * may have waited for months, and not every device has an ID.
+     */
+    void verifyTarget(Call call) throws HostException {
+        verify(call);
+        if (side.needRecord().sync() == Sync.NEW
+                && backing.isDevice()
+                && recorded().content().isEmpty()) {
+            Optional<String> data = new DiskSamples(backing).data(call);
+            if (data.isPresent()) {
+                throw new HostException(
+                        path() + " was blank when it was given to volume " + side.name + ", but now holds "
+                                + data.get()
+                                + ". Check the path with lsblk. To erase the disk, run: blkdiscard --force --zeroout "
+                                + path());
             }
         }
     }
@@ -160,6 +184,10 @@ final class BackingGuard {
             }
         }
         side.failedDisk(Optional.empty());
+    }
+
+    private boolean isBlank(Call call) throws HostException {
+        return content(call).isBlank() && new DiskSamples(backing).data(call).isEmpty();
     }
 
     private DiskContent content(Call call) throws HostException {

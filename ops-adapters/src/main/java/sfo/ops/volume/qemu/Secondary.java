@@ -50,7 +50,7 @@ final class Secondary {
         }
         Claims.refuseStale(before, claim);
         before.refuseFormerDisk(mirror.appliance(), volume);
-        mirror.guard(side, volume).verify(call);
+        mirror.guard(side, volume).verifyTarget(call);
         if (!equal) {
             Backing backing = mirror.backing(side.group, volume);
             side.protection.needOpenable(backing);

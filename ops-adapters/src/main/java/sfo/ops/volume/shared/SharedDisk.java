@@ -484,6 +484,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         synchronized (file) {
             identity.require(false, call);
         }
+        identity.requireFormattable(call);
         FileSystems.makeIfNone(exec, device(volume), group, volume, point, call);
         synchronized (file) {
             identity.require(true, call);

@@ -12,9 +12,11 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskContent;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.DiskIdFile.Id;
+import sfo.ops.volume.disk.DiskSamples;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
@@ -60,8 +62,27 @@ final class SharedDiskIdentity {
             throw new HostException(
                     path() + " holds " + found.describe() + "; expected an empty disk or " + expectedType()
                             + ". The disk was not changed. Check the path on every member with lsblk -f. To erase the disk, run:"
-                            + " wipefs --all " + path());
+                            + " wipefs --all " + path() + " && " + erase());
         }
+    }
+
+    /** Refuses to format a disk that has no signature but holds data. */
+    void requireFormattable(Call call) throws HostException {
+        if (content(call).isBlank()) {
+            Optional<String> data = new DiskSamples(new Backing(SharedDisk.device(volume), volume)).data(call);
+            if (data.isPresent()) {
+                throw new HostException(path() + " holds " + data.get() + "; expected an empty disk or "
+                        + expectedType() + ". The disk was not changed. To erase it, run: " + erase());
+            }
+        }
+    }
+
+    private String erase() {
+        return "blkdiscard --zeroout " + path() + afterLogin();
+    }
+
+    private String afterLogin() {
+        return volume.isLun() ? " # after logging in to the target with iscsiadm" : "";
     }
 
     /**
@@ -186,8 +207,7 @@ final class SharedDiskIdentity {
     }
 
     private String accept() {
-        String login = volume.isLun() ? " # after logging in to the target with iscsiadm" : "";
-        return "blkid --probe -o export " + path() + " > " + file.path() + login;
+        return "blkid --probe -o export " + path() + " > " + file.path() + afterLogin();
     }
 
     private String expectedType() {

@@ -94,7 +94,7 @@ class DrbdDiskTest extends Sandbox {
         if (argv.contains("--dry-run")) {
             return List.of("echo", "drbdsetup new-resource sfo-g1.tank");
         }
-        if (argv.contains("sh-ll-dev")) {
+        if (argv.contains("sh-ll-dev") || argv.contains("sh-dev")) {
             return List.of("echo", path.toString());
         }
         return List.of("printf", "%s", argv.contains("events2") && words.contains("attach") ? status : "");
@@ -125,6 +125,41 @@ class DrbdDiskTest extends Sandbox {
         bootWith(own);
         open(volume);
         assertThat(words).contains("attach");
+    }
+
+    @Test
+    void aManagedResourceTakesDataWithoutASignatureOnlyAfterAWipe() throws Exception {
+        sh("yes | dd of=$0 bs=1M seek=20 count=1 iflag=fullblock conv=fsync", own);
+        assertThatThrownBy(() -> mirror.create(GROUP, managed, call()))
+                .hasMessageContainingAll("data without a known signature at 20 MiB", "add --wipe");
+        assertThat(words).doesNotContain("create-md");
+
+        mirror.wipeBacking(GROUP, managed, call());
+        mirror.create(GROUP, managed, call());
+        assertThat(words).contains("create-md");
+    }
+
+    @Test
+    void aDiskThatOnlyHeldMetadataIsBlankAfterTheVolumeIsDestroyed() throws Exception {
+        mirror.create(GROUP, managed, call());
+        run("drbdmeta", "--force", "-", "v08", own, "internal", "create-md");
+        mirror.destroy(GROUP, managed, call());
+        words.clear();
+
+        mirror.checkBacking(GROUP, managed, false, call());
+    }
+
+    @Test
+    void aManualResourceDoesNotOverwriteDataWithoutASignature() throws Exception {
+        status = STATUS + "exists connection name:sfo-g1.tank conn-name:peer connection:StandAlone role:Unknown\n";
+        run("drbdmeta", "--force", "-", "v08", own, "internal", "create-md");
+        sh("yes | dd of=$0 bs=1M seek=20 count=1 iflag=fullblock conv=fsync", own);
+        assertThatThrownBy(() -> mirror.create(GROUP, manual, call())).hasMessageContaining("signature at 20 MiB");
+        assertThatThrownBy(() -> mirror.format(GROUP, manual, call()))
+                .hasMessageContainingAll("signature at 20 MiB", "blkdiscard --zeroout");
+
+        sh("dd if=/dev/zero of=$0 bs=1M seek=20 count=1 conv=fsync", own);
+        mirror.create(GROUP, manual, call());
     }
 
     @Test

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.drbd.kernel.DrbdEvents;
@@ -90,13 +91,12 @@ class DrbdNineTest {
             case "drbdsetup show r0" -> running;
             case "drbdsetup events2 --now --statistics r0" -> up ? events : "exists -";
             case "drbdadm get-gi r0:b" -> "F245:" + bitmapUuid + ":0000:0000:1:1";
-            case "drbdadm sh-ll-dev r0" -> "/dev/sdx";
-            case "blkid --probe -o export -n nodrbd /dev/sdx" -> content;
+            case "drbdadm sh-ll-dev r0" -> folder + "/sdx";
             default -> {
                 if (command.startsWith("drbdadm ")) {
                     change(command.substring("drbdadm ".length()));
                 }
-                yield "";
+                yield command.equals("blkid --probe -o export -n nodrbd " + folder + "/sdx") ? content : "";
             }
         };
     }
@@ -236,9 +236,10 @@ class DrbdNineTest {
     @Test
     void creationDoesNotStartAResyncOverExistingData() throws Exception {
         events = events.replace("Connecting", "StandAlone").replace(" disk:UpToDate", " disk:Inconsistent");
-        assertThatThrownBy(this::create).hasMessageContaining("/dev/sdx holds ext4");
+        assertThatThrownBy(this::create).hasMessageContaining("/sdx holds ext4");
         assertThat(changes).isEmpty();
         content = "DEVNAME=/dev/sdx";
+        Sandbox.sparseFile(folder.resolve("sdx"), 32 << 20);
         create();
         assertThat(changes).containsExactly("adjust r0");
     }

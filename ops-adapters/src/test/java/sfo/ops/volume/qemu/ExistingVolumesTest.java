@@ -199,7 +199,7 @@ class ExistingVolumesTest extends Sandbox {
     void unsuitableContentIsRefused() throws Exception {
         assertRefused(dir.resolve("typo"), "does not exist");
         assertRefused(dir, "neither a block device nor a regular file");
-        assertRefused(image, "no recognizable file system", "omit --keep-data");
+        assertRefused(image, "no recognizable file system", "replace --keep-data with --wipe");
         sh("mkswap old.img");
         assertRefused(image, "holds swap", "expected ext4");
         sh("truncate -s 256M one two");

@@ -135,8 +135,18 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
+    void formatRefusesDataWithoutASignature() throws Exception {
+        writeRandom(device, 32);
+        String before = run("cksum", device);
+
+        assertThatThrownBy(() -> a.format(GROUP, volume, call()))
+                .hasMessageContainingAll("data without a known signature at 0 MiB", "blkdiscard --zeroout");
+        assertThat(run("cksum", device)).isEqualTo(before);
+    }
+
+    @Test
     void formatKeepsAnExistingFileSystem() throws Exception {
-        run("wipefs", "--all", device);
+        sh("truncate -s 0 $0; truncate -s 32M $0", device);
         a.format(GROUP, volume, call());
         Adapter<MountedVolume> mounts = new FileSystemMount(exec, (group, on) -> SharedDisk.device(on));
         MountedVolume here =
