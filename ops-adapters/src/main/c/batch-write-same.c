@@ -1,9 +1,9 @@
 /*
- * Makes WRITE SAME fast and UNMAP durable in tgtd, which has its LUNs open with O_SYNC (ADR 0010).
+ * Makes WRITE SAME fast in tgtd, which has its LUNs open with O_SYNC (ADR 0010).
  *
  * For WRITE SAME, a worker thread of tgtd writes one block at a time from the same buffer. This library collects those
  * writes into large ones. A worker completes each command by taking a mutex, so the last batch is written then. One
- * flush then stores all batches, or all holes of an UNMAP.
+ * flush then stores all batches.
  */
 #include "unproved.h"
 
@@ -124,17 +124,3 @@ int __open_2(const char *path, int flags) {
     return open(path, flags, 0);
 }
 __typeof__(__open_2) __open64_2 __attribute__((alias("__open_2"), copy(__open_2)));
-
-/* Not every file system applies O_SYNC to punching a hole, and those that do would commit each range of an UNMAP. */
-int fallocate(int fd, int mode, off_t offset, off_t size) {
-    if (!run.unflushed || run.fd != fd) end_run();
-    int plain = open_plain(fd);
-    int result = REAL(fallocate)(plain, mode, offset, size), error = errno;
-    close_plain(plain, fd);
-    run.fd = fd;
-    run.unflushed |= result == 0;
-    if (is_unproved()) end_run();
-    errno = error;
-    return result;
-}
-__typeof__(fallocate) fallocate64 __attribute__((alias("fallocate"), copy(fallocate)));

@@ -71,8 +71,10 @@ class DiscardsIT extends Scenario {
         assertThat(clients.lunIo("vm", 1, "write -P 7 0 32M")).isTrue();
         long full = mebibytes(active, backingFile(active));
         assertThat(clients.lunIo("vm", 1, "discard 0 32M")).isTrue();
-        assertThat(mebibytes(active, Path.of(TANK, "luns/vm-1"))).isLessThanOrEqualTo(1);
-        active.sh("cd " + TANK + "; sync -f .; dd if=/dev/zero of=zeros bs=1M || true; sync -f .; rm zeros; sync -f .");
+        assertThat(mebibytes(active, Path.of(TANK, "luns/vm-1"))).isGreaterThanOrEqualTo(32);
+        active.sh("cd " + TANK + "; dd if=/dev/zero of=zeros bs=1M || true; sync -f .");
+        assertThat(clients.lunIo("vm", 1, "write -z 0 32M")).isTrue();
+        active.sh("cd " + TANK + "; rm zeros; sync -f .");
         replicas.forEach(node -> assertThat(mebibytes(node, backingFile(node))).isLessThan(full - 24));
     }
 

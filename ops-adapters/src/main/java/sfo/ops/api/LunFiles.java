@@ -1,9 +1,12 @@
 package sfo.ops.api;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
+import sfo.protocol.model.Reason;
 
 /** Manages the backing files of LUNs on mounted volumes. Only an operator's command creates one; a plan never does. */
 public interface LunFiles {
@@ -29,6 +32,11 @@ public interface LunFiles {
      */
     default void grow(String group, Lun lun, Call call) throws HostException {
         throw new HostException("this host cannot grow LUNs");
+    }
+
+    /** Reserves the space that a served group's LUNs lack, and reports the LUNs whose writes may still run out of it. */
+    default List<Reason> keepReserved(GroupDefinition group, Call call) {
+        return List.of();
     }
 
     /** Removes a newly created file after the change that needed it has failed. */

@@ -9,32 +9,49 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LunFiles;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.RestoreMark;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource.IscsiServer;
 
 /** Allocates LUN files on mounted volumes. Creation is atomic: a file has a temporary name until it is on disk. */
 public final class AllocatedFiles implements LunFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(AllocatedFiles.class);
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
 
     private final Exec exec;
     private final BiFunction<String, String, Path> mountPoints;
+    private final Map<Path, LunSpace> spaces = new ConcurrentHashMap<>();
 
     /** @param mountPoints returns the mount point for a group and volume */
     public AllocatedFiles(Exec exec, BiFunction<String, String, Path> mountPoints) {
         this.exec = exec;
         this.mountPoints = mountPoints;
+    }
+
+    private LunSpace space(String group, String volume) {
+        return spaces.computeIfAbsent(
+                mountPoints.apply(group, volume),
+                mount -> new LunSpace(new LunDirectory(exec, mount, group + "." + volume)));
     }
 
     @Override
@@ -56,6 +73,10 @@ public final class AllocatedFiles implements LunFiles {
                 Files.setPosixFilePermissions(file, OWNER_ONLY);
                 return false;
             }
+            LunSpace space = space(group, lun.volume());
+            if (folder.startsWith(space.directory().path())) {
+                space.directory().create(call);
+            }
             Files.createDirectories(
                     folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             Files.deleteIfExists(fresh);
@@ -65,7 +86,13 @@ public final class AllocatedFiles implements LunFiles {
                 throw new HostException("not enough space for a LUN of " + (lun.bytes() >> 20) + " MiB: volume "
                         + lun.volume() + " has " + (free >> 20) + " MiB free; free up space or specify a smaller size");
             }
+            reserve(group, lun, lun.bytes(), call);
             Files.createFile(fresh, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+            if (LunDirectory.isBtrfs(Files.getFileStore(folder))) {
+                try (LunInode inode = LunInode.reading(fresh)) {
+                    inode.disableCopyOnWrite();
+                }
+            }
             if (canAllocate(folder)) {
                 exec.need(call, "fallocate", "--length", Long.toString(lun.bytes()), fresh.toString());
             } else {
@@ -97,6 +124,7 @@ public final class AllocatedFiles implements LunFiles {
                         + " has " + (free >> 20) + " MiB free; free up space, or enlarge the volume with sfo cdp grow");
             }
             if (more > 0) {
+                reserve(group, lun, more, call);
                 // The size changes in one step, after all space has been allocated.
                 if (canAllocate(file)) {
                     exec.need(
@@ -117,26 +145,67 @@ public final class AllocatedFiles implements LunFiles {
         }
     }
 
-    /**
-     * False on zfs-fuse, which has no fallocate. Preallocation would not help there, because ZFS writes every change to
-     * a new block.
-     */
-    private static boolean canAllocate(Path path) throws IOException {
-        return !Files.getFileStore(path).type().equals("fuse.zfs");
+    private void reserve(String group, Lun lun, long added, Call call) throws HostException, IOException {
+        LunSpace space = space(group, lun.volume());
+        if (space.directory()
+                .mount()
+                .resolve(lun.path())
+                .startsWith(space.directory().path())) {
+            try {
+                space.reserve(added, call);
+            } catch (HostException e) {
+                throw new HostException(
+                        "cannot reserve " + (added >> 20) + " MiB and room for overwriting on volume " + lun.volume()
+                                + ": " + e.getMessage() + "; free up space or specify a smaller size",
+                        e);
+            }
+        }
     }
 
-    /**
-     * The free space, minus the holes in the LUN files in {@code directory}. Initiators have discarded those blocks,
-     * but may write them again.
-     */
+    /** Reserves the space that the LUNs on these volumes lack. Errors are only logged, because the status reports the result. */
+    public void repair(String group, Collection<String> volumes, List<IscsiTarget> targets, Call call) {
+        for (String volume : volumes) {
+            List<Lun> luns = targets.stream()
+                    .flatMap(target -> target.luns().stream())
+                    .filter(lun -> lun.volume().equals(volume))
+                    .toList();
+            try {
+                space(group, volume).repair(luns, call);
+            } catch (HostException | IOException e) {
+                LOG.debug("Cannot reserve space for the LUNs on volume {}/{}", group, volume, e);
+            }
+        }
+    }
+
+    @Override
+    public List<Reason> keepReserved(GroupDefinition group, Call call) {
+        repair(group.name(), group.volumes().stream().map(Volume::name).toList(), group.targets(), call);
+        List<Reason> found = new ArrayList<>();
+        for (Volume volume : group.volumes()) {
+            try {
+                found.addAll(space(group.name(), volume.name()).findings(group, volume, call));
+            } catch (HostException | IOException e) {
+                // Only log the error, because the health probes report a volume that cannot be read.
+                LOG.debug("Cannot inspect the LUNs on volume {}/{}", group.name(), volume.name(), e);
+            }
+        }
+        return found;
+    }
+
+    /** False on ZFS, which writes every change to a new block. */
+    private static boolean canAllocate(Path path) throws IOException {
+        return !LunDirectory.isZfs(Files.getFileStore(path));
+    }
+
+    /** The free space, minus the holes in the LUN files in {@code directory}, which initiators may still write. */
     private long unreserved(Path directory, Call call) throws HostException, IOException {
-        long discarded = exec.need(
+        long holes = exec.need(
                         call, "find", directory.toString(), "-maxdepth", "1", "-type", "f", "-printf", "%s %b\\n")
                 .lines()
                 .map(line -> line.split(" ", 2))
                 .mapToLong(file -> Math.max(0, Long.parseLong(file[0]) - 512 * Long.parseLong(file[1])))
                 .sum();
-        return Math.max(0, Files.getFileStore(directory).getUsableSpace() - discarded);
+        return Math.max(0, Files.getFileStore(directory).getUsableSpace() - holes);
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -20,6 +21,7 @@ import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ServerLogs;
 import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
 
@@ -130,7 +132,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         boolean inPlace = servers.listens(server, PORT)
                 && control.isReady(call)
                 && isUnmodified(server) == unmodified
-                && servers.hiddenFrom(server, seen).isEmpty();
+                && servers.hiddenFrom(server, withLunDirectories(seen)).isEmpty();
         Call series = call.forSeriesOf(ServedTarget.countDisks(wanted));
         if (!inPlace) {
             start(server, control, seen, unmodified, series);
@@ -140,6 +142,13 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         } catch (HostException e) {
             throw new HostException(e.getMessage() + "; " + ServerLogs.quote(server.folder()), e);
         }
+    }
+
+    /** Adds each volume's directory for LUNs, which may be a dataset that is newer than the server. */
+    private static List<Path> withLunDirectories(List<Path> mounts) {
+        return mounts.stream()
+                .flatMap(mount -> Stream.of(mount, mount.resolve(Share.LUNS)))
+                .toList();
     }
 
     private void start(Server server, TgtControl control, List<Path> seen, boolean unmodified, Call call)
@@ -229,7 +238,8 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
             Disk disk = entry.getValue();
             if (!disk.equals(from.disks().get(entry.getKey()))) {
                 control.newLun(id, entry.getKey(), disk.path(), disk.sync(), call);
-                control.updateLun(id, entry.getKey(), identity(disk) + ",thin_provisioning=1", call);
+                // The LUN offers no UNMAP, which would release its space for other files to take.
+                control.updateLun(id, entry.getKey(), identity(disk), call);
             }
         }
         for (String user : to.accounts()) {

@@ -3,7 +3,6 @@ package sfo.ops.iscsi;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -24,7 +23,6 @@ public record IscsiTrial() implements Trial {
 
     private static final int WRITE = 0x2a;
     private static final int WRITE_SAME = 0x41;
-    private static final int UNMAP = 0x42;
 
     @Override
     public String kind() {
@@ -38,7 +36,7 @@ public record IscsiTrial() implements Trial {
 
     @Override
     public String consequence() {
-        return "tgtd flushes each block of a WRITE SAME, which is slow, and a power cut may undo an acknowledged UNMAP";
+        return "tgtd flushes each block of a WRITE SAME, which is slow";
     }
 
     @Override
@@ -66,14 +64,6 @@ public record IscsiTrial() implements Trial {
                 scratch.expect(
                         "completing a WRITE SAME", Arrays.equals(stored.readNBytes(BLOCKS * BLOCK), ones(BLOCKS)));
             }
-            // The lengths of the list and of its one range, and the range's size.
-            byte[] ranges = ByteBuffer.allocate(24)
-                    .putShort((short) 22)
-                    .putShort((short) 16)
-                    .putInt(16, BLOCKS)
-                    .array();
-            scratch.expectFlush(
-                    "UNMAP", file, () -> session.write(1, ranges, UNMAP, 0, 0, 0, 0, 0, 0, 0, ranges.length, 0));
         }
     }
 

@@ -280,7 +280,6 @@ final class LioTargets {
                 write(made.resolve("wwn/vendor_id"), "SFO");
                 write(made.resolve("wwn/product_id"), "MIRRORED");
                 write(made.resolve("enable"), "1");
-                write(made.resolve("attrib/emulate_tpu"), "1");
                 // Make the kernel store every registration, even if the initiator does not ask for that.
                 write(made.resolve("attrib/force_pr_aptpl"), "1");
                 reservations.link(disk.serial());

@@ -93,6 +93,20 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
+    void aDiscardLeavesTheLunAllocated() throws Exception {
+        IscsiTarget vm = host.target("vm", 1, 1);
+        adapter.apply(server(vm), call());
+        host.open();
+        assertThat(host.io(ME, vm, 1, "write -P 7 0 1M").out()).contains("wrote");
+        try (Initiator initiator = new Initiator(host, ME, vm.iqn())) {
+            assertThat(initiator.unmap(2)).isNotZero();
+        }
+
+        assertThat(host.io(ME, vm, 1, "write -z -u 0 1M").out()).contains("wrote");
+        assertThat(Long.parseLong(sh("du -k vol/luns/vm-1 | cut -f1"))).isGreaterThanOrEqualTo(1024);
+    }
+
+    @Test
     void getsMoreTimeForEachLun() throws Exception {
         IscsiServer many = server(host.target("vm", 1, 20));
         adapter.apply(many, Call.within(Duration.ZERO));

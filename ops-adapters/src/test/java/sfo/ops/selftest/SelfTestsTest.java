@@ -111,7 +111,7 @@ class SelfTestsTest extends Sandbox {
     @CsvSource({
         "smb, sync-changes, posix_fallocate, extending a file",
         "nfs, ganesha-recovery, fsal_test_access, reopening a read-only file",
-        "iscsi, batch-write-same, fallocate, UNMAP"
+        "iscsi, batch-write-same, pthread_mutex_lock, completing a WRITE SAME"
     })
     void aMissingHookFailsTheTest(String kind, String library, String hook, String check) throws Exception {
         List<Reason> found = tests(without(library, hook)).findings(group(kind), call());

@@ -187,7 +187,6 @@ class ConformanceTest extends Sandbox {
         for (String request : List.of(
                 "--op new --mode target -T " + IQN,
                 "--op new --mode logicalunit --lun 1 -b " + volume.resolve("lun"),
-                "--op update --mode logicalunit --lun 1 --params thin_provisioning=1",
                 "--op bind --mode target -I ALL")) {
             EXEC.need(call(), ("env " + socket + " tgtadm --lld iscsi --tid 1 " + request).split(" "));
         }

@@ -104,6 +104,14 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                         .ifPresent(alerts::add);
                 found(
                                 group,
+                                ReasonCode.LUN_SPACE_AT_RISK,
+                                Kind.VOLUME_FULL,
+                                Severity.WARNING,
+                                "a LUN of group %s can run out of space",
+                                "sfo status")
+                        .ifPresent(alerts::add);
+                found(
+                                group,
                                 ReasonCode.BACKUP_NOT_DELIVERED,
                                 Kind.BACKUP_STALE,
                                 Severity.WARNING,

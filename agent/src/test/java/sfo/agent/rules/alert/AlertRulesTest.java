@@ -183,6 +183,12 @@ class AlertRulesTest {
     }
 
     @Test
+    void aLunAtRiskIsReportedBeforeItsVolumeIsNearlyFull() {
+        reasons = reason("LUN-SPACE-AT-RISK", Reason.Weight.WARNS);
+        assertThat(only(Kind.VOLUME_FULL).summary()).isEqualTo("a LUN of group files can run out of space");
+    }
+
+    @Test
     void aFailedServiceStaysReportedWhileItRunsAgain() {
         runs = List.of(ServiceRun.Outcome.RUNNING, ServiceRun.Outcome.FAILED);
         assertThat(only(Kind.SERVICE_FAILED).detail()).isEqualTo("3 errors");

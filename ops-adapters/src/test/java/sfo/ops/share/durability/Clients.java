@@ -51,12 +51,11 @@ final class Clients implements AutoCloseable {
         NFS_CHOWN,
         NFS_TIME,
         ISCSI_WRITE,
-        ISCSI_WRITE_SAME,
-        ISCSI_UNMAP;
+        ISCSI_WRITE_SAME;
 
-        /** Whether zfs-fuse supports this change. It has no extended attributes and cannot punch holes. */
+        /** Whether zfs-fuse supports this change. It has no extended attributes. */
         boolean worksOnZfsFuse() {
-            return !List.of(SMB_ATTRIBUTE, SMB_ACL, SMB_STREAM, ISCSI_UNMAP).contains(this);
+            return !List.of(SMB_ATTRIBUTE, SMB_ACL, SMB_STREAM).contains(this);
         }
     }
 
@@ -264,8 +263,7 @@ final class Clients implements AutoCloseable {
                 "write -P " + pattern + " " + offset + " " + (size + 4096));
         Arrays.fill(lun, offset, offset + size + 4096, (byte) pattern);
         if (change != Change.ISCSI_WRITE) {
-            String zero = change == Change.ISCSI_UNMAP ? "discard " : "write -z ";
-            run("qemu-io", "-f", "raw", "-t", "unsafe", url, "-c", zero + offset + " " + size);
+            run("qemu-io", "-f", "raw", "-t", "unsafe", url, "-c", "write -z " + offset + " " + size);
             Arrays.fill(lun, offset, offset + size, (byte) 0);
         }
     }

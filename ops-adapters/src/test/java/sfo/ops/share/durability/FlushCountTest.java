@@ -89,16 +89,6 @@ class FlushCountTest extends ServedDisk {
     }
 
     @Test
-    void anUnmapOfManyRangesTakesOneCommit() throws Exception {
-        serve("ext4", ServerSettings.DEFAULT);
-        sh("head -c 2M /dev/urandom | dd of=vol/luns/vm-1 conv=notrunc,fsync status=none");
-        try (Initiator initiator = new Initiator(host, "iqn.2024-07.test:one", IscsiTarget.iqn("g1", "vm"))) {
-            assertThat(flushesOf(() -> assertThat(initiator.unmap(50)).isZero()))
-                    .isBetween(1L, 2L);
-        }
-    }
-
-    @Test
     void aWriteSameTakesNoMoreFlushesForMoreBlocks() throws Exception {
         host.lunBytes = 40 << 20;
         serve("ext4", ServerSettings.DEFAULT);
@@ -144,9 +134,8 @@ class FlushCountTest extends ServedDisk {
     }
 
     /** The disk may have dropped its cache, so a second flush that succeeds would prove nothing. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void anIscsiCommandIsNotAcknowledgedAfterAFailedFlush(boolean unmap) throws Exception {
+    @Test
+    void anIscsiCommandIsNotAcknowledgedAfterAFailedFlush() throws Exception {
         require("strace");
         serve("ext4", ServerSettings.DEFAULT);
         try (Initiator initiator = new Initiator(host, "iqn.2024-07.test:one", IscsiTarget.iqn("g1", "vm"))) {
@@ -157,8 +146,7 @@ class FlushCountTest extends ServedDisk {
                         until grep -qs attached trace; do kill -0 $!; sleep 0.1; done
                     done""", String.join(" ", host.processes()));
 
-            assertThat(unmap ? initiator.unmap(2) : initiator.fill((byte) 7, 64))
-                    .isNotZero();
+            assertThat(initiator.fill((byte) 7, 64)).isNotZero();
         }
     }
 }
