@@ -529,6 +529,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         List<Reason> found = new ArrayList<>(network.hostLinkFaults(group, settings.appliance()));
         found.addAll(network.bridgeFaults(group, settings.appliance()));
         found.addAll(restores.report(group, offline.report(group, mounts(group))));
+        found.addAll(lunFiles.keepReserved(group, call));
         found.addAll(NfsFindings.ofServer(servers, group.name()));
         found.addAll(new ServerFindings(servers).edits(group.name()));
         mounts(group)

@@ -95,7 +95,14 @@ public final class RestoreGuards implements Restores, AutoCloseable {
 
     private ServedLuns luns(String group) {
         return luns.computeIfAbsent(
-                group, any -> new ServedLuns(exec, servers, events, group, run.resolve(group + ".luns.json")));
+                group,
+                any -> new ServedLuns(
+                        exec,
+                        servers,
+                        events,
+                        new AllocatedFiles(exec, mountPoints),
+                        group,
+                        run.resolve(group + ".luns.json")));
     }
 
     private LunFile file(String group, Lun lun) throws IOException {

@@ -22,6 +22,7 @@ import sfo.ops.api.Restores;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.ProcFs;
+import sfo.ops.iscsi.AllocatedFiles;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
@@ -45,6 +46,7 @@ final class ServedLuns {
     private final Exec exec;
     private final GroupServers servers;
     private final DirectoryEvents events;
+    private final AllocatedFiles space;
     private final LunLinks links;
     private final Worker worker;
     /**
@@ -53,10 +55,12 @@ final class ServedLuns {
      */
     private volatile Optional<Running> running = Optional.empty();
 
-    ServedLuns(Exec exec, GroupServers servers, DirectoryEvents events, String group, Path record) {
+    ServedLuns(
+            Exec exec, GroupServers servers, DirectoryEvents events, AllocatedFiles space, String group, Path record) {
         this.exec = exec;
         this.servers = servers;
         this.events = events;
+        this.space = space;
         this.links = new LunLinks(record);
         this.worker = new Worker("the LUN files of group " + group, this::check);
     }
@@ -157,7 +161,9 @@ final class ServedLuns {
     private void check() throws HostException, IOException {
         Optional<Running> now = running;
         if (now.isPresent()) {
-            secure(now.get().server);
+            IscsiServer server = now.get().server;
+            secure(server);
+            space.repair(server.group(), mounts(server).keySet(), server.targets(), Call.within(RESTART));
         }
     }
 

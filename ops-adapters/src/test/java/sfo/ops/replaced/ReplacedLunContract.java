@@ -91,6 +91,15 @@ abstract class ReplacedLunContract extends GuardedVolumeTest {
     }
 
     @Test
+    void allocatesTheHolesOfAServedFile() throws Exception {
+        sh("fallocate -p -o 8M -l 8M tank/luns/vm-1");
+        guards.around(adapter()).keep(server(), call());
+
+        until(() -> Long.parseLong(sh("stat -c %b tank/luns/vm-1")) * 512 >= LUN.bytes());
+        io("read -P 2");
+    }
+
+    @Test
     void keepsBothVersionsThroughACrash() throws Exception {
         sh(REPLACE);
         io("write -P 3");

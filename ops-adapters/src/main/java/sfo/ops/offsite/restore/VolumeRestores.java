@@ -17,6 +17,7 @@ import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
 import sfo.ops.iscsi.ChapSecrets;
+import sfo.ops.iscsi.LunDirectory;
 import sfo.ops.offsite.RestoreMark;
 import sfo.ops.server.RunFiles;
 import sfo.ops.snapshot.files.SparseFile;
@@ -31,6 +32,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /** Restores mounted volumes from off-site copies, and tracks its progress in a {@link RestoreMark} on each. */
@@ -193,6 +195,16 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
         String origin = origin(volume.name(), copies);
         mark(group.name(), volume.name(), new RestoreMark(origin, digests, SiteCopies.Content.COPYING));
 
+        List<Lun> luns = copies.stream()
+                .flatMap(copy -> copy.manifest().group().targets().stream())
+                .flatMap(target -> target.luns().stream())
+                .filter(lun -> lun.volume().equals(volume.name()))
+                .toList();
+        if (volume.fileSystem() == Volume.FileSystem.BTRFS
+                && luns.stream().anyMatch(lun -> Path.of(lun.path()).startsWith(Share.LUNS))) {
+            // The restored files inherit the directory's No_COW attribute, which a file cannot get later.
+            new LunDirectory(exec, root, volume.pool(group.name())).create(call);
+        }
         for (SiteCopies.Copy copy : copies) {
             source(copy.location())
                     .restore(
@@ -201,11 +213,8 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
                                     group, volume, root, resumes, () -> running.requireNotStopping(group.name())),
                             call);
         }
-        for (Lun lun : copies.stream()
-                .flatMap(copy -> copy.manifest().group().targets().stream())
-                .flatMap(target -> target.luns().stream())
-                .toList()) {
-            if (lun.volume().equals(volume.name()) && !volume.hasPool() && lunBytes(group.name(), lun) > 0) {
+        for (Lun lun : luns) {
+            if (!volume.hasPool() && lunBytes(group.name(), lun) > 0) {
                 try {
                     SparseFile.allocate(root.resolve(lun.path()).toRealPath());
                 } catch (IOException e) {
