@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import sfo.ops.path.Held;
 import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Share;
@@ -25,6 +27,7 @@ import sfo.protocol.model.Share;
 public final class MissingDirectories {
     private static final Pattern ONE_NAME = Pattern.compile("[A-Za-z_][\\w.-]*");
     private static final Set<PosixFilePermission> READ_ONLY = PosixFilePermissions.fromString("rwxr-xr-x");
+    private static final Path TOP = Path.of("/");
     private static final int EVERYONE = 0777;
     private static final int GROUP_INHERITED = 02770;
     private static final int OWNER_ALONE = 0700;
@@ -46,10 +49,14 @@ public final class MissingDirectories {
     /** Removes what {@link #create} has returned. A directory that a client has used meanwhile stays. */
     public static void remove(List<Path> created) throws HostException {
         for (int at = created.size() - 1; at >= 0; at--) {
-            try {
-                if (!contents(created.get(at)).hasFiles()) {
-                    Files.deleteIfExists(created.get(at));
+            Path directory = created.get(at);
+            try (Held parent = Held.exactly(TOP, TOP.relativize(directory.resolveSibling("")), entry -> {})) {
+                Path entry = parent.path().resolve(directory.getFileName());
+                if (!contents(entry).hasFiles()) {
+                    Files.deleteIfExists(entry);
                 }
+            } catch (NoSuchFileException | Held.Redirected movedByAClient) {
+                // It is in use.
             } catch (IOException e) {
                 throw new HostException("cannot remove " + created.get(at) + ": " + e, e);
             }
@@ -78,27 +85,38 @@ public final class MissingDirectories {
         // If a writable and a read-only share have the same directory, the writable one determines its mode.
         for (Share share :
                 shares.stream().sorted(Comparator.comparing(Share::readOnly)).toList()) {
-            Path directory = mountPoints.apply(share.volume());
-            if (Files.isDirectory(directory.resolve(share.directory()))) {
+            Path mount = mountPoints.apply(share.volume());
+            if (Files.isDirectory(mount.resolve(share.directory()))) {
                 continue;
             }
-            for (Path name : Path.of(share.directory())) {
-                directory = directory.resolve(name);
-                try {
-                    if (!Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
-                        created.add(Files.createDirectory(directory));
-                        Files.setPosixFilePermissions(directory, READ_ONLY);
-                    }
-                } catch (FileAlreadyExistsException e) {
-                    throw new HostException(
-                            "share " + share.name() + ": " + directory
-                                    + " is a file or a symbolic link; expected a directory",
-                            e);
-                } catch (IOException e) {
-                    throw new HostException("share " + share.name() + ": cannot create " + directory + ": " + e, e);
-                }
+            try {
+                Held.exactly(mount, Path.of(share.directory()), entry -> createIfMissing(entry, created))
+                        .close();
+            } catch (FileAlreadyExistsException e) {
+                throw new HostException(
+                        "share " + share.name() + ": " + e.getFile()
+                                + " is a file or a symbolic link; expected a directory",
+                        e);
+            } catch (IOException e) {
+                throw new HostException(
+                        "share " + share.name() + ": cannot create " + mount.resolve(share.directory()) + ": " + e, e);
             }
-            open(share, mountPoints.apply(share.volume()));
+            open(share, mount);
+        }
+    }
+
+    private static void createIfMissing(Path entry, List<Path> created) throws IOException {
+        if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+            return;
+        }
+        Path real = entry.resolveSibling("").toRealPath().resolve(entry.getFileName());
+        if (Files.exists(entry, LinkOption.NOFOLLOW_LINKS)) {
+            throw new FileAlreadyExistsException(real.toString());
+        }
+        Files.createDirectory(entry);
+        created.add(real);
+        try (Held directory = Held.entry(entry)) {
+            Files.setPosixFilePermissions(directory.path(), READ_ONLY);
         }
     }
 
@@ -110,11 +128,12 @@ public final class MissingDirectories {
         if (!share.takesWrites() || !Files.isDirectory(mountPoint.resolve(share.directory()))) {
             return;
         }
-        try {
-            Path directory = mountPoint.toRealPath().resolve(share.directory()).normalize();
-            if (isUntouched(directory)) {
-                makeWritable(share, directory);
+        try (Held directory = Held.exactly(mountPoint, Path.of(share.directory()), entry -> {})) {
+            if (isUntouched(directory.path())) {
+                makeWritable(share, directory.path());
             }
+        } catch (Held.Redirected link) {
+            // The agent did not create the link's target.
         } catch (IOException e) {
             throw new HostException(
                     "share " + share.name() + ": cannot make " + mountPoint.resolve(share.directory()) + " writable: "
@@ -124,9 +143,6 @@ public final class MissingDirectories {
     }
 
     private static boolean isUntouched(Path directory) throws IOException {
-        if (!directory.toRealPath().equals(directory)) {
-            return false;
-        }
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.findAny().isEmpty()
                     && Files.getPosixFilePermissions(directory).equals(READ_ONLY)
@@ -143,8 +159,7 @@ public final class MissingDirectories {
         String user = share.options().getOrDefault("force user", admitted);
         String group =
                 share.options().getOrDefault("force group", admitted.matches("[@+].*") ? admitted.substring(1) : "");
-        PosixFileAttributeView attributes =
-                Files.getFileAttributeView(directory, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+        PosixFileAttributeView attributes = Files.getFileAttributeView(directory, PosixFileAttributeView.class);
         UserPrincipalLookupService accounts = directory.getFileSystem().getUserPrincipalLookupService();
         int mode = EVERYONE;
         try {
@@ -158,6 +173,6 @@ public final class MissingDirectories {
         } catch (UserPrincipalNotFoundException ofADomain) {
             mode = EVERYONE;
         }
-        Files.setAttribute(directory, "unix:mode", mode, LinkOption.NOFOLLOW_LINKS);
+        Files.setAttribute(directory, "unix:mode", mode);
     }
 }

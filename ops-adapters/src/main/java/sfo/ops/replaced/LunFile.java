@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.iscsi.AllocatedFiles;
+import sfo.ops.path.Held;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 
@@ -26,10 +27,12 @@ import sfo.ops.volume.fs.FileId;
  * data on the volume and its replica. The link's name identifies the inode, so the real link can be told from a copy
  * that was restored from a backup.
  *
+ * @param mount the top of the volume
  * @param root the top of the volume, or of the nested subvolume or dataset that contains the file
  */
-record LunFile(Path root, Path path) {
+record LunFile(Path mount, Path root, Path path) {
     private static final Logger LOG = LoggerFactory.getLogger(LunFile.class);
+    private static final String LINKS = ".sfo/luns";
     /**
      * How long to keep a copy of a link that a backup tool has restored. A tool that preserves hard links needs that
      * copy later, to create the LUN's file as a link to it.
@@ -41,15 +44,34 @@ record LunFile(Path root, Path path) {
         Path root = mount;
         for (int depth = 1; depth < path.getNameCount() - mount.getNameCount(); depth++) {
             Path below = mount.resolve(mount.relativize(path).subpath(0, depth));
-            if (AllocatedFiles.isMounted(below)) {
+            if (AllocatedFiles.isMounted(below) && !isRedirected(mount, below.resolve(LINKS))) {
                 root = below;
             }
         }
-        return new LunFile(root, path);
+        return new LunFile(mount, root, path);
+    }
+
+    /** Whether the path leads through a client's symbolic link, so that the file there must not be served. */
+    boolean isRedirected() throws IOException {
+        return isRedirected(mount, path);
+    }
+
+    private static boolean isRedirected(Path mount, Path path) throws IOException {
+        try {
+            Held.resolve(mount, mount.relativize(path).toString());
+            return false;
+        } catch (Held.Redirected link) {
+            return true;
+        }
+    }
+
+    /** Clients may be able to change every directory above the file. */
+    private Held parentOf(Path file) throws IOException {
+        return Held.open(mount, mount.relativize(file.resolveSibling("")).toString());
     }
 
     Path links() {
-        return root.resolve(".sfo/luns");
+        return root.resolve(LINKS);
     }
 
     /**
@@ -117,19 +139,38 @@ record LunFile(Path root, Path path) {
                 : FileId.of(byTime.lastEntry().getValue());
     }
 
-    /** Puts the served file back at its path. A file that replaced it is moved to {@link #restored}. */
+    /**
+     * Puts the served file back at its path. A file that replaced it is moved to {@link #restored}. A client's link or
+     * file in the place of a parent directory is renamed.
+     */
     void reinstate(Path link) throws IOException {
-        if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-            setAside(restored());
-            Files.move(path, restored());
+        Path parent = mount.relativize(path.resolveSibling(""));
+        try (Held directory = Held.exactly(
+                mount,
+                isRedirected(mount, path.resolveSibling("")) ? parent : Held.resolve(mount, parent.toString()),
+                LunFile::makeDirectory)) {
+            Path file = directory.path().resolve(path.getFileName());
+            Path restored = directory.path().resolve(restored().getFileName());
+            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+                setAside(restored());
+                Files.move(file, restored);
+            }
+            Files.createLink(file, link);
         }
-        Files.createDirectories(path.resolveSibling(""));
-        Files.createLink(path, link);
         sync();
         LOG.warn(
                 "{} was replaced or removed while it was served. The original is back; any replacement is now {}",
                 path,
                 restored());
+    }
+
+    private static void makeDirectory(Path entry) throws IOException {
+        if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+            if (Files.exists(entry, LinkOption.NOFOLLOW_LINKS)) {
+                Files.move(entry, unused(entry));
+            }
+            Files.createDirectory(entry);
+        }
     }
 
     /**
@@ -138,11 +179,21 @@ record LunFile(Path root, Path path) {
      */
     Optional<Path> setAside(Path version) throws IOException {
         return Files.exists(version, LinkOption.NOFOLLOW_LINKS)
-                ? Optional.of(Files.move(version, unused()))
+                ? Optional.of(rename(version, unused(path)))
                 : Optional.empty();
     }
 
-    private Path unused() {
+    /** Renames a version of the LUN's file within its directory, and returns the new path. */
+    Path rename(Path version, Path to) throws IOException {
+        try (Held directory = parentOf(path)) {
+            Files.move(
+                    directory.path().resolve(version.getFileName()),
+                    directory.path().resolve(to.getFileName()));
+        }
+        return to;
+    }
+
+    private static Path unused(Path path) {
         return Stream.iterate(1, number -> number + 1)
                 .map(number -> Path.of(path + ".unused-" + number))
                 .filter(name -> !Files.exists(name, LinkOption.NOFOLLOW_LINKS))
@@ -151,13 +202,22 @@ record LunFile(Path root, Path path) {
     }
 
     void sync() throws IOException {
-        Durable.sync(path.resolveSibling(""));
+        try (Held directory = parentOf(path)) {
+            Durable.sync(directory.path().resolve("."));
+        }
+    }
+
+    /** Removes an entry of {@link #links}. */
+    void removeLink(Path entry) throws IOException {
+        try (Held directory = parentOf(entry)) {
+            Files.deleteIfExists(directory.path().resolve(entry.getFileName()));
+        }
     }
 
     /** Removes the links and their restored copies. */
     void unlink() throws HostException, IOException {
         for (Path entry : entries()) {
-            Files.deleteIfExists(entry);
+            removeLink(entry);
         }
     }
 
@@ -168,7 +228,7 @@ record LunFile(Path root, Path path) {
                     && ((FileTime) Files.getAttribute(entry, "unix:ctime"))
                             .toInstant()
                             .isBefore(limit)) {
-                Files.delete(entry);
+                removeLink(entry);
             }
         }
     }

@@ -154,11 +154,15 @@ final class LunLinks {
      */
     static void removeOthers(Collection<LunFile> files) throws HostException, IOException {
         Set<String> prefixes = files.stream().map(LunFile::prefix).collect(Collectors.toSet());
-        for (Path entry : entries(files)) {
-            if (prefixes.stream().noneMatch(entry.getFileName().toString()::startsWith)
-                    && Files.isRegularFile(entry)
-                    && (int) Files.getAttribute(entry, "unix:nlink") > 1) {
-                Files.delete(entry);
+        Map<Path, LunFile> directories = new HashMap<>();
+        files.forEach(file -> directories.put(file.links(), file));
+        for (LunFile file : directories.values()) {
+            for (Path entry : RunFiles.list(file.links())) {
+                if (prefixes.stream().noneMatch(entry.getFileName().toString()::startsWith)
+                        && Files.isRegularFile(entry)
+                        && (int) Files.getAttribute(entry, "unix:nlink") > 1) {
+                    file.removeLink(entry);
+                }
             }
         }
     }

@@ -202,7 +202,7 @@ final class ServedLuns {
             LunFile file = entry.getKey();
             Optional<FileId> served = file.lastServed();
             Path open = descriptors.getOrDefault(file.deleted(), file.path());
-            if (served.isEmpty() && fits(open, entry.getValue())) {
+            if (served.isEmpty() && fits(open, entry.getValue()) && !file.isRedirected()) {
                 served = FileId.of(open);
             }
             served.ifPresent(id -> found.put(file, id));
@@ -280,7 +280,7 @@ final class ServedLuns {
         Optional<FileId> served = links.served(file);
         boolean atPath = served.isPresent() && !served.get().isAt(file.path()) && Files.exists(file.path());
         Path restored = atPath || !Files.exists(file.restored()) ? file.path() : file.restored();
-        if (!fits(restored, lun)) {
+        if (!fits(restored, lun) || Files.isSymbolicLink(restored)) {
             throw new HostException(restored + ": expected a writable file of at least " + lun.bytes()
                     + " bytes. Finish the restore. If the backup is from before the LUN grew, extend it with truncate");
         }
@@ -291,7 +291,7 @@ final class ServedLuns {
             Optional<Path> kept = Optional.empty();
             if (!(unsaved && atPath)) {
                 kept = file.setAside(file.path());
-                Files.move(file.restored(), file.path());
+                file.rename(file.restored(), file.path());
             }
             Durable.sync(file.path());
             file.sync();

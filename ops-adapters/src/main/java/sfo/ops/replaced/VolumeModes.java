@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
 import sfo.ops.api.HostException;
+import sfo.ops.path.Held;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Lun;
@@ -16,7 +17,7 @@ import sfo.protocol.model.SmbModules;
 
 /**
  * Keeps the agent's files on a volume closed to local accounts, unless a share needs them. An earlier release or a
- * restore may have left them open. Follows no symbolic link.
+ * restore may have left them open. Follows no client's symbolic link.
  *
  * @param shares the shares on this volume, with their Previous Versions configured
  * @param adoptedSamba whether an earlier release started the SMB server, whose sessions then lack {@link SnapshotVolume#FOLDER_GROUP}
@@ -95,7 +96,7 @@ record VolumeModes(Path root, List<Share> shares, boolean adoptedSamba) {
     }
 
     /** This also empties the mask of an ACL. */
-    private static void close(Path path) throws IOException {
+    private void close(Path path) throws IOException {
         try {
             change(path, mode -> mode & ~GROUP_AND_OTHERS);
         } catch (NoSuchFileException absent) {
@@ -103,10 +104,17 @@ record VolumeModes(Path root, List<Share> shares, boolean adoptedSamba) {
         }
     }
 
-    private static void change(Path path, IntUnaryOperator change) throws IOException {
+    private void change(Path path, IntUnaryOperator change) throws IOException {
         int mode = mode(path);
-        if (change.applyAsInt(mode) != mode && !Files.isSymbolicLink(path)) {
-            Files.setAttribute(path, "unix:mode", change.applyAsInt(mode), LinkOption.NOFOLLOW_LINKS);
+        if (change.applyAsInt(mode) != mode) {
+            try (Held parent = Held.open(
+                            root, root.relativize(path.resolveSibling("")).toString());
+                    Held file = Held.entry(parent.path().resolve(path.getFileName()))) {
+                int now = (int) Files.getAttribute(file.path(), "unix:mode") & 07777;
+                Files.setAttribute(file.path(), "unix:mode", change.applyAsInt(now));
+            } catch (Held.Redirected link) {
+                // The link's target is not the agent's file.
+            }
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import sfo.ops.api.HostException;
-import sfo.ops.snapshot.files.Tree;
+import sfo.ops.path.Held;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -33,21 +33,8 @@ final class DirectoryRights {
     private static final int GROUP_READS = 040;
     private static final int OTHERS = 07;
     private static final int OTHERS_READ = 04;
-    private static final int O_PATH_CLOEXEC = 0x280000;
     /** Each level takes two descriptors. */
     private static final int DEEPEST = 200;
-
-    private static final class C {
-        static {
-            com.sun.jna.Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(byte[] path, int flags);
-
-        static native int close(int fd);
-    }
 
     record Inode(int mode, int uid, int gid, Object key) {
         static Inode of(Path path) throws IOException {
@@ -66,10 +53,6 @@ final class DirectoryRights {
         int permissions() {
             return mode & ~TYPE;
         }
-    }
-
-    private interface Visit {
-        void in(Path held) throws IOException;
     }
 
     private final Permissions.Directory wanted;
@@ -94,22 +77,21 @@ final class DirectoryRights {
     /** @return a warning if something stays closed to the share's users */
     Optional<Reason> apply(Path mount, String setRights) throws HostException {
         Path directory = mount.resolve(wanted.share().directory()).normalize();
-        try {
-            descend(mount, Path.of(wanted.share().directory()).normalize(), held -> {
-                Inode was = Inode.of(held.resolve("."));
-                formerGid = was.gid;
-                if (!holds(held.resolve("."))) {
-                    // The set-group-ID bit comes last, so that an interruption is noticed.
-                    Files.setAttribute(held, "unix:mode", wanted.mode() & ~SET_GROUP);
-                    Files.setAttribute(held, "unix:gid", gid);
-                    Files.setAttribute(held, "unix:uid", uid);
-                }
-                // Samba discards the Windows ACL of a file whose Unix permissions have changed.
-                if (!SmbModules.hasWindowsAcls(wanted.share())) {
-                    adoptEntries(held, directory, directory.equals(mount), 0);
-                }
-                Files.setAttribute(held, "unix:mode", wanted.mode());
-            });
+        try (Held open = Held.exactly(mount, Path.of(wanted.share().directory()), entry -> {})) {
+            Path held = open.path();
+            Inode was = Inode.of(held.resolve("."));
+            formerGid = was.gid;
+            if (!holds(held.resolve("."))) {
+                // The set-group-ID bit comes last, so that an interruption is noticed.
+                Files.setAttribute(held, "unix:mode", wanted.mode() & ~SET_GROUP);
+                Files.setAttribute(held, "unix:gid", gid);
+                Files.setAttribute(held, "unix:uid", uid);
+            }
+            // Samba discards the Windows ACL of a file whose Unix permissions have changed.
+            if (!SmbModules.hasWindowsAcls(wanted.share())) {
+                adoptEntries(held, directory, directory.equals(mount), 0);
+            }
+            Files.setAttribute(held, "unix:mode", wanted.mode());
         } catch (IOException | DirectoryIteratorException e) {
             throw new HostException("cannot set the permissions of " + directory + ": " + e, e);
         }
@@ -123,43 +105,6 @@ final class DirectoryRights {
                                 + setRights));
     }
 
-    private static void descend(Path parent, Path rest, Visit visit) throws IOException {
-        Path next = parent.resolve(rest.getName(0));
-        if (!hold(next, Inode.of(next), held -> {
-            if (rest.getNameCount() == 1) {
-                visit.in(held);
-            } else {
-                descend(held, rest.subpath(1, rest.getNameCount()), visit);
-            }
-        })) {
-            throw new IOException(rest.getName(0) + " is not a directory");
-        }
-    }
-
-    /** Visits the directory by a path that no rename can redirect. Returns false if it is no longer {@code inode}. */
-    private static boolean hold(Path directory, Inode inode, Visit visit) throws IOException {
-        if (!inode.isDirectory()) {
-            return false;
-        }
-        int descriptor = C.open(Tree.terminated(directory), O_PATH_CLOEXEC);
-        if (descriptor < 0) {
-            int error = com.sun.jna.Native.getLastError();
-            throw Files.notExists(directory)
-                    ? new NoSuchFileException(directory.toString())
-                    : new IOException(directory + ": errno " + error);
-        }
-        try {
-            Path held = Path.of("/proc/self/fd/" + descriptor);
-            boolean same = inode.key.equals(Files.getAttribute(held, "fileKey"));
-            if (same) {
-                visit.in(held);
-            }
-            return same;
-        } finally {
-            C.close(descriptor);
-        }
-    }
-
     /** @param shown the directory's ordinary path */
     private void adoptEntries(Path held, Path shown, boolean isVolumeRoot, int depth) throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(held)) {
@@ -170,7 +115,7 @@ final class DirectoryRights {
                 }
                 try {
                     adopt(entry, shown, depth);
-                } catch (NoSuchFileException removedByAClient) {
+                } catch (NoSuchFileException | Held.Redirected removedByAClient) {
                     // It needs no permissions any more.
                 }
             }
@@ -186,21 +131,28 @@ final class DirectoryRights {
             firstLeft = left++ == 0 ? parent.resolve(entry.getFileName()).toString() : firstLeft;
             return;
         }
-        if (is.gid != gid) {
-            Files.setAttribute(entry, "unix:gid", gid, NOFOLLOW_LINKS);
-        }
         // The group gets what the owner has. A program loses its set-ID bits, because others can now change it.
         int mode =
                 (is.permissions() | (is.mode & OWNER) >> 3) & ((wanted.fileMask() & OTHERS_READ) == 0 ? ~OTHERS : ~0);
-        if (is.isDirectory()) {
-            hold(entry, is, held -> {
+        if (!is.isDirectory() && is.gid == gid && mode == is.permissions()) {
+            return;
+        }
+        try (Held open = Held.entry(entry)) {
+            Path held = open.path();
+            if (!is.key.equals(Files.getAttribute(held, "fileKey"))) {
+                return;
+            }
+            if (is.gid != gid) {
+                Files.setAttribute(held, "unix:gid", gid);
+            }
+            if (is.isDirectory()) {
                 if ((mode | SET_GROUP) != is.permissions()) {
                     Files.setAttribute(held, "unix:mode", mode | SET_GROUP);
                 }
                 adoptEntries(held, parent.resolve(entry.getFileName()), false, depth + 1);
-            });
-        } else if (mode != is.permissions()) {
-            Files.setAttribute(entry, "unix:mode", mode & 0777, NOFOLLOW_LINKS);
+            } else if (mode != is.permissions()) {
+                Files.setAttribute(held, "unix:mode", mode & 0777);
+            }
         }
     }
 

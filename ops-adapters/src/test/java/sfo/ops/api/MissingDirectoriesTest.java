@@ -61,6 +61,17 @@ class MissingDirectoriesTest {
     }
 
     @Test
+    void removesNothingThroughALink() throws Exception {
+        Share share = new Share("s", Share.Protocol.SMB, "tank", "new/deep", false, false, List.of(), 1, Map.of());
+        List<Path> created = MissingDirectories.create(List.of(share), name -> volume);
+        Files.createSymbolicLink(volume.resolve("new"), Files.move(volume.resolve("new"), volume.resolve("other")));
+
+        MissingDirectories.remove(created);
+
+        assertThat(volume.resolve("other/deep")).isDirectory();
+    }
+
+    @Test
     void anExistingDirectoryKeepsItsMode() throws Exception {
         create("docs", true, Map.of());
 

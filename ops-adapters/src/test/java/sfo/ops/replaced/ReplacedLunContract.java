@@ -100,6 +100,15 @@ abstract class ReplacedLunContract extends GuardedVolumeTest {
     }
 
     @Test
+    void putsTheFileBackWithoutFollowingALinkInItsParentsPlace() throws Exception {
+        sh("mkdir outside; echo host >outside/vm-1; rm -r tank/luns; ln -s $PWD/outside tank/luns");
+        stop();
+        assertThat(sh("ls outside; cat outside/vm-1")).isEqualTo("vm-1\nhost");
+        start();
+        io("read -P 2");
+    }
+
+    @Test
     void keepsBothVersionsThroughACrash() throws Exception {
         sh(REPLACE);
         io("write -P 3");

@@ -74,4 +74,13 @@ class VolumeModesTest extends Sandbox {
 
         assertThat(sh("stat -c %a other")).isEqualTo("644");
     }
+
+    @Test
+    void followsNoClientsLinkInAParentsPlace() throws Exception {
+        require();
+        sh("mv data private; ln -s private data; chown -h 77 data");
+        modesWith();
+
+        assertThat(sh("stat -c %a private/imported")).isEqualTo("644");
+    }
 }

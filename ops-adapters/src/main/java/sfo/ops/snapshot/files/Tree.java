@@ -1,6 +1,5 @@
 package sfo.ops.snapshot.files;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.DirectoryStream;
@@ -13,16 +12,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.path.Held;
 
 /** A directory tree. Paths within it begin with a slash, and may have names that are not valid UTF-8. */
 public record Tree(Path root) {
     public static final Path TOP = Path.of("/");
-
-    /**
-     * A dummy root for converting paths to URIs, which is the only way to get their raw bytes. Nothing exists below it,
-     * so the conversion reads no disk.
-     */
-    private static final Tree NOWHERE = new Tree(Path.of("/dev/null"));
 
     public Path at(Path path) {
         return root.resolve(TOP.relativize(path));
@@ -57,17 +51,7 @@ public record Tree(Path root) {
 
     /** The bytes of an absolute path, with a final zero. */
     public static byte[] terminated(Path path) {
-        String escaped = NOWHERE.at(path)
-                .toUri()
-                .getRawPath()
-                .substring(NOWHERE.root.toString().length());
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        for (int at = 0; at < escaped.length(); at += escaped.charAt(at) == '%' ? 3 : 1) {
-            bytes.write(
-                    escaped.charAt(at) == '%' ? HexFormat.fromHexDigits(escaped, at + 1, at + 3) : escaped.charAt(at));
-        }
-        bytes.write(0);
-        return bytes.toByteArray();
+        return Held.terminated(path);
     }
 
     /** The reverse of {@link #terminated}. The leading slash and the zero are optional. */
