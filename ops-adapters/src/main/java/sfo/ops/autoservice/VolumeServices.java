@@ -67,7 +67,7 @@ public final class VolumeServices implements ServiceRuns {
         this.place = place;
         this.gate = new Gate(run, exec, place, views);
         this.copying = new Copying(exec, place);
-        this.tiering = new Tiering(exec, place);
+        this.tiering = new Tiering(exec, place, guard);
         this.destinations = new Destinations(exec, place, gate, uploads);
     }
 

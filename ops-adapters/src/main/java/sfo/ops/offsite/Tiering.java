@@ -7,39 +7,57 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
+import sfo.ops.path.Held;
+import sfo.ops.snapshot.VolumeGuard;
+import sfo.ops.snapshot.files.Removal;
+import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.snapshot.Place;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 
 /** Implements auto-tier: selects files, archives them and removes them from the volume. */
 public final class Tiering {
+    private static final Pattern GONE =
+            Pattern.compile(": (No such file or directory|Not a directory|Too many levels of symbolic links)$");
+
     private final Exec exec;
     private final Place place;
+    private final VolumeGuard guard;
     private final Copying copying;
 
-    public Tiering(Exec exec, Place place) {
+    public Tiering(Exec exec, Place place, VolumeGuard guard) {
+        this.guard = guard;
         this.exec = exec;
         this.place = place;
         this.copying = new Copying(exec, place);
+    }
+
+    private static Path directory(Path root, AutoService service) throws HostException {
+        try {
+            return Held.resolve(root, service.path());
+        } catch (IOException e) {
+            throw new HostException("path \"" + service.path() + "\": " + e.getMessage(), e);
+        }
     }
 
     public List<Seen> candidates(String group, AutoService service, Predicate<Seen> fits, int most, Call call)
             throws HostException {
         copying.check(group, service);
         Path root = place.root(group, service.volume());
-        String source = copying.source(group, service).toString();
+        String source = root.resolve(directory(root, service)).toString();
         SourceTree tree = copying.tree(group, service, call);
         List<String> argv = new ArrayList<>(List.of("find", source));
         for (String child : tree.below(List.of())) {
@@ -55,7 +73,7 @@ public final class Tiering {
         for (String own : Copying.OWN_AND_LUNS) {
             argv.addAll(List.of("-path", root.resolve(own).toString(), "-o"));
         }
-        argv.addAll(List.of("-path", "*/" + Copying.LUN_LINKS, ")", "-prune", "-o", "-type", "f"));
+        argv.addAll(List.of("-path", "*/.sfo", ")", "-prune", "-o", "-type", "f"));
         if (service.selection().days() > 0) {
             argv.addAll(List.of("-mmin", "+" + (service.selection().days() * 1440L - 1)));
         }
@@ -117,67 +135,69 @@ public final class Tiering {
         }
     }
 
+    /** The caller must have the volume's lock. */
     public Moved move(String group, AutoService service, List<Seen> files, Call call) throws HostException {
         copying.check(group, service);
-        Path from = copying.source(group, service);
-        Destination to = Destination.parse(service.destination());
-        Set<String> stored = new Archive(exec, to, place.keepsOwners()).store(from, unchanged(from, files, call), call);
-        List<Seen> same = unchanged(from, files, call).stream()
-                .filter(file -> stored.contains(file.path()))
-                .toList();
-        if (!same.isEmpty()) {
-            for (Path side : place.sides(group, service.volume())) {
-                String gone = absolute(side.resolve(service.path()), same);
-                run(List.of("xargs", "--null", "rm", "--force", "--"), gone, call);
+        List<Path> sides = place.sides(group, service.volume());
+        Path root = place.root(group, service.volume());
+        Path directory = Tree.TOP.resolve(directory(root, service));
+        try {
+            List<Seen> moved = guard.confined(
+                    group, service.volume(), root, call, view -> move(new Tree(view), directory, service, files, call));
+            for (Path replica : sides.subList(1, sides.size())) {
+                for (Seen file : moved) {
+                    Files.deleteIfExists(new Tree(replica).at(directory.resolve(file.path())));
+                }
             }
-            // Flush the deletions, or a failover could bring back files that the history reports as moved.
-            flush(parents(from, same), call);
+            return new Moved(moved.size(), moved.stream().mapToLong(Seen::bytes).sum(), files.size() - moved.size());
+        } catch (IOException e) {
+            throw new HostException("cannot move the files of " + service.name() + ": " + e, e);
         }
-        long bytes = same.stream().mapToLong(Seen::bytes).sum();
-        return new Moved(same.size(), bytes, files.size() - same.size());
+    }
+
+    private List<Seen> move(Tree live, Path directory, AutoService service, List<Seen> files, Call call)
+            throws IOException, HostException {
+        try (Removal removal = new Removal(live)) {
+            // A file must be closed before it is copied too, because writes to a mapping need not change its times.
+            Map<Seen, Removal.Version> closed = new LinkedHashMap<>();
+            for (Seen file : files) {
+                removal.closed(directory.resolve(file.path()))
+                        .filter(now -> file.equals(
+                                new Seen(file.path(), now.size(), now.metadata().modified())))
+                        .ifPresent(version -> closed.put(file, version));
+            }
+            Set<String> stored = new Archive(exec, Destination.parse(service.destination()), place.keepsOwners())
+                    .store(live.at(directory), List.copyOf(closed.keySet()), call);
+            try {
+                Set<String> parents = new TreeSet<>();
+                for (Map.Entry<Seen, Removal.Version> file : closed.entrySet()) {
+                    Path path = directory.resolve(file.getKey().path());
+                    if (stored.contains(file.getKey().path()) && removal.withdraw(path, file.getValue())) {
+                        parents.add(live.at(Tree.parent(path)).toString());
+                    }
+                }
+                flush(parents, call);
+                Set<Path> deleted = removal.discard();
+                return files.stream()
+                        .filter(file -> deleted.contains(directory.resolve(file.path())))
+                        .toList();
+            } finally {
+                removal.putBack();
+            }
+        }
     }
 
     /**
-     * Flushes the directories. Ignores a missing directory, because a client may have removed it once it became empty.
+     * Flushes the directories, or a failover could bring back files that the history reports as moved. A client may have
+     * removed or replaced a directory once it became empty.
      */
-    private void flush(String directories, Call call) throws HostException {
-        Exec.Output output = exec.run(call, List.of("xargs", "--null", "sync", "--"), directories);
-        boolean onlyRemoved = !output.err().isBlank()
-                && output.err().lines().allMatch(line -> line.endsWith(": No such file or directory"));
+    private void flush(Set<String> directories, Call call) throws HostException {
+        Exec.Output output = exec.run(
+                call, List.of("xargs", "--null", "--no-run-if-empty", "sync", "--"), String.join("\0", directories));
+        boolean onlyRemoved = !output.err().isBlank() && output.err().lines().allMatch(GONE.asPredicate());
         if (!output.ok() && !onlyRemoved) {
             throw Rsync.failure("sync", output);
         }
-    }
-
-    private static String absolute(Path folder, List<Seen> files) {
-        return files.stream().map(f -> folder + "/" + f.path()).collect(Collectors.joining("\0"));
-    }
-
-    private static String parents(Path folder, List<Seen> files) {
-        return files.stream()
-                .map(file -> folder + "/" + file.path())
-                .map(path -> path.substring(0, path.lastIndexOf('/')))
-                .distinct()
-                .collect(Collectors.joining("\0"));
-    }
-
-    private List<Seen> unchanged(Path folder, List<Seen> files, Call call) throws HostException {
-        Map<String, Seen> now = now(folder, files, call);
-        return files.stream().filter(file -> file.equals(now.get(file.path()))).toList();
-    }
-
-    /** Reads the files' current sizes and times. Deleted files are omitted. */
-    private Map<String, Seen> now(Path folder, List<Seen> files, Call call) throws HostException {
-        List<String> argv = List.of("xargs", "--null", "stat", "--printf=%s %.9Y %n\\0", "--");
-        String said = exec.run(call, argv, absolute(folder, files)).out();
-        Map<String, Seen> found = new HashMap<>();
-        for (String entry : said.split("\0")) {
-            seen(entry).ifPresent(s -> {
-                String path = s.path().substring(Math.min(s.path().length(), (folder + "/").length()));
-                found.put(path, new Seen(path, s.bytes(), s.modified()));
-            });
-        }
-        return found;
     }
 
     private void run(List<String> argv, String stdin, Call call) throws HostException {

@@ -14,6 +14,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.server.RunFiles;
 import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.snapshot.files.HoldingArea;
 import sfo.ops.snapshot.files.SavedLinks;
 import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.SnapshotImages;
@@ -68,6 +69,39 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
 
     boolean isServed() throws HostException {
         return access.root(group, volume).isPresent();
+    }
+
+    interface InView<T> {
+        T on(Tree live) throws IOException, HostException;
+    }
+
+    /** Works on a view of the volume in which no symbolic link is followed. The caller must have the volume's lock. */
+    <T> T withLiveView(Call call, InView<T> work) throws IOException, HostException {
+        Path point = point(SnapshotMounts.LIVE);
+        access.unmount(point, call);
+        try {
+            access.confine(root(), point, call);
+            return work.on(new Tree(point.toRealPath()));
+        } finally {
+            access.unmount(point, call);
+        }
+    }
+
+    /** Empties the {@link HoldingArea}, and returns the paths that its files have now. */
+    List<Path> putBack(Call call) throws IOException, HostException {
+        if (!HoldingArea.exists(root())) {
+            return List.of();
+        }
+        List<Path> placed = withLiveView(call, live -> {
+            try (HoldingArea area = new HoldingArea(live)) {
+                return area.putBack();
+            }
+        });
+        access.flush(group, volume, call);
+        if (!placed.isEmpty()) {
+            LoggerFactory.getLogger(Catalog.class).warn("Kept these files of volume {}/{}: {}", group, volume, placed);
+        }
+        return placed;
     }
 
     RestoreLog log() throws HostException {

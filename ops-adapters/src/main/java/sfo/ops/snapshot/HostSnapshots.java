@@ -29,6 +29,7 @@ import sfo.ops.exec.DaemonThreads;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.faults.Faults;
+import sfo.ops.snapshot.files.HoldingArea;
 import sfo.ops.volume.snapshot.Place;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
@@ -130,6 +131,10 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
             RestoreSteps.removeViews(catalog, call);
             catalog.removeFetched(lock(catalog), call);
         }
+        // An unfinished restore could delete the files again. It puts them back when it ends.
+        if (HoldingArea.exists(catalog.root()) && catalog.log().unfinished().isEmpty()) {
+            catalog.putBack(call);
+        }
         if (place.anySnapshots(catalog.group(), catalog.volume()).isPresent()) {
             catalog.store().endTaking(SnapshotName::isRequested, call);
             access.cleanUp(catalog.store(), catalog.root(), call);
@@ -222,6 +227,18 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
                             requireNoRestore(catalog);
                             return work.run();
                         });
+    }
+
+    @Override
+    public <T> T confined(String group, String volume, Path root, Call call, InView<T> work)
+            throws IOException, HostException {
+        Catalog catalog = catalog(group, volume);
+        try {
+            return catalog.withLiveView(call, live -> work.run(live.root()));
+        } catch (IOException | HostException | RuntimeException e) {
+            clean.remove(catalog);
+            throw e;
+        }
     }
 
     @Override

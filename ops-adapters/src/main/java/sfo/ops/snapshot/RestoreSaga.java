@@ -19,6 +19,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Tree;
+import sfo.ops.snapshot.files.TreeCopy;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -44,6 +45,8 @@ record RestoreSaga(
         Call call) {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreSaga.class);
     private static final Duration SERVERS = Duration.ofSeconds(90);
+    private static final Duration CLOCK_SKEW = Duration.ofHours(1);
+    private static final int KEPT_SHOWN = 10;
 
     SnapshotRestore.Preview preview(SnapshotRestore request) throws IOException, HostException {
         return new RestoreSteps(catalog, request, Optional.empty(), exec, scratch, cancellation, call).preview();
@@ -111,7 +114,7 @@ record RestoreSaga(
         try {
             flush();
             while (!state.hasEnded()) {
-                RestoreState next = step(state);
+                RestoreState next = step(state, state.equals(from));
                 if (state.stage() == RestoreState.Stage.SAVE
                         && !new Tree(catalog.root())
                                 .find(Path.of(state.request().to()))
@@ -138,7 +141,7 @@ record RestoreSaga(
                     state.request().by().user(),
                     state.stage(),
                     state.error());
-            Answer outcome = answer(state).besides(closed);
+            Answer outcome = answer(state, kept(catalog.putBack(call))).besides(closed);
             try {
                 serveAgain(state);
                 catalog.removeFetched(cancellation, call);
@@ -168,6 +171,7 @@ record RestoreSaga(
                 RestoreState.Stage.ABANDONED,
                 new Views.StepView("abandon", Phase.STORAGE, "Abandon the restore", "done", 0, ""),
                 Instant.now()));
+        catalog.putBack(call);
         serveAgain(state);
         catalog.removeFetched(cancellation, call);
     }
@@ -188,13 +192,14 @@ record RestoreSaga(
         catalog.access().flush(catalog.group(), catalog.volume(), call);
     }
 
-    private RestoreState step(RestoreState state) throws HostException {
+    /** @param resumed whether the step may have been started before */
+    private RestoreState step(RestoreState state, boolean resumed) throws HostException {
         String title = title(state);
         long began = System.nanoTime();
         Consumer<String> running = detail ->
                 progress.accept(new Progress(state.id(), state.stepId(), title, "running", millisSince(began), detail));
         running.accept("");
-        Faults.Act<String> act = () -> perform(state, steps(state, running));
+        Faults.Act<String> act = () -> perform(state, steps(state, running), saved(state, resumed));
         String error;
         try {
             error = faults.isPresent()
@@ -204,27 +209,43 @@ record RestoreSaga(
             error = String.valueOf(e.getMessage());
         }
         cancellation.check();
+        Instant ended = Instant.now();
         var step = new Views.StepView(
                 state.stepId(), Phase.STORAGE, title, error.isEmpty() ? "done" : "failed", millisSince(began), error);
         progress.accept(new Progress(state.id(), step.id(), title, step.state(), step.millis(), error));
-        return state.then(error.isEmpty() ? state.afterSuccess() : state.afterFailure(), step, Instant.now());
+        return state.then(error.isEmpty() ? state.afterSuccess() : state.afterFailure(), step, ended);
+    }
+
+    /**
+     * Which closed files the step may replace: those that have not changed since they were saved. A restore that stops
+     * the shares cannot tell its own earlier writes from a local program's, so it goes over them.
+     */
+    private static TreeCopy.Saved saved(RestoreState state, boolean resumed) {
+        boolean oneFile = state.plan().oneFile();
+        Optional<Instant> since =
+                state.savedAt().or(() -> Optional.of(state.started()).filter(any -> oneFile));
+        return (version, overwritten) -> since.isEmpty()
+                || (resumed && overwritten && !oneFile)
+                || version.changed().isBefore(since.get())
+                // A clock that was once ahead must not make every file look new.
+                || version.changed().isAfter(Instant.now().plus(CLOCK_SKEW));
     }
 
     /** Returns the error of a file operation; empty after success. */
-    private String perform(RestoreState state, RestoreSteps steps) throws HostException {
+    private String perform(RestoreState state, RestoreSteps steps, TreeCopy.Saved saved) throws HostException {
         try {
             switch (state.stage()) {
                 case STOP -> awaitServers(state);
                 case SAVE -> steps.save(state.undo().orElseThrow());
                 case COPY -> {
                     if (state.plan().replaces()) {
-                        steps.replace(state.request().snapshot(), state.undo());
+                        steps.replace(state.request().snapshot(), state.undo(), saved);
                     } else {
                         steps.stage(state.request().snapshot());
                     }
                 }
                 case PLACE -> steps.unstage(true);
-                case ROLL_BACK -> steps.replace(state.undo().orElseThrow(), Optional.empty());
+                case ROLL_BACK -> steps.replace(state.undo().orElseThrow(), Optional.empty(), saved);
                 case DISCARD -> discard(state, steps);
                 case DONE, UNDONE, ABANDONED -> throw new IllegalStateException("the restore has ended");
             }
@@ -280,9 +301,20 @@ record RestoreSaga(
         return Duration.ofNanos(System.nanoTime() - nanos).toMillis();
     }
 
-    private Answer answer(RestoreState state) throws HostException {
+    private static String kept(List<Path> files) {
+        String names = files.stream()
+                .limit(KEPT_SHOWN)
+                .map(file -> file.toString().substring(1).replaceAll("\\p{Cntrl}", "?"))
+                .collect(Collectors.joining(", "));
+        return files.isEmpty()
+                ? ""
+                : "\nFiles that were open or had just been changed are kept, with their later writes: " + names
+                        + (files.size() > KEPT_SHOWN ? " and " + (files.size() - KEPT_SHOWN) + " more" : "");
+    }
+
+    private Answer answer(RestoreState state, String kept) throws HostException {
         if (state.stage() != RestoreState.Stage.DONE) {
-            return Answer.of(ExitCode.ROLLED_BACK, "the restore failed and was rolled back: " + state.error())
+            return Answer.of(ExitCode.ROLLED_BACK, "the restore failed and was rolled back: " + state.error() + kept)
                     .with(new SnapshotRestore.Result(state.plan(), Optional.empty(), state.view()));
         }
         String undo = state.undoCommand()
@@ -295,7 +327,7 @@ record RestoreSaga(
                                         : "Nothing was replaced. To undo this, delete " + catalog.root()
                                                 + state.request().to());
         return Answer.done(
-                "Restored " + state.subject() + ". " + undo,
+                "Restored " + state.subject() + ". " + undo + kept,
                 new SnapshotRestore.Result(state.plan(), state.undoCommand(), state.view()));
     }
 }

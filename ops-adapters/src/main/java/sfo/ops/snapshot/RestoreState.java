@@ -112,6 +112,14 @@ record RestoreState(
         return new RestoreState(id, request, plan, undo, wasAbsent, next, all, errors, started, now);
     }
 
+    /** When the replaced data was saved, if it was. A file that has changed since is in no snapshot. */
+    Optional<Instant> savedAt() {
+        // The step's duration dates its start only until the next step has been stored.
+        return steps.isEmpty() || !steps.get(steps.size() - 1).id().equals("save")
+                ? Optional.empty()
+                : Optional.of(updated.minusMillis(steps.get(steps.size() - 1).millis()));
+    }
+
     RestoreState withAbsentDestination() {
         return new RestoreState(id, request, plan, undo, true, stage, steps, error, started, updated);
     }

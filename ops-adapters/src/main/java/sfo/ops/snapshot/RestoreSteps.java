@@ -18,11 +18,14 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.exec.Exec;
+import sfo.ops.path.Held;
 import sfo.ops.snapshot.files.ByContent;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Changes;
 import sfo.ops.snapshot.files.Hints;
+import sfo.ops.snapshot.files.HoldingArea;
 import sfo.ops.snapshot.files.Inode;
+import sfo.ops.snapshot.files.Removal;
 import sfo.ops.snapshot.files.Selection;
 import sfo.ops.snapshot.files.SparseFile;
 import sfo.ops.snapshot.files.Tree;
@@ -49,6 +52,7 @@ record RestoreSteps(
         Call call) {
     static final String LIVE = SnapshotMounts.LIVE;
     static final String SOURCE = ".source";
+    private static final String STAGING = ".sfo/restoring";
 
     /** The bytes to keep free for the log and the file system's metadata. */
     private static final long RESERVE = 1L << 20;
@@ -279,7 +283,7 @@ record RestoreSteps(
                 : nearestDirectory(tree, Tree.parent(path));
     }
 
-    private Set<Path> internal() throws HostException {
+    private Set<Path> internal() throws IOException, HostException {
         Tree volume = new Tree(catalog.root());
         Set<Path> internal =
                 SnapshotRestore.INTERNAL.stream().map(Tree.TOP::resolve).collect(Collectors.toCollection(HashSet::new));
@@ -290,6 +294,7 @@ record RestoreSteps(
                 .map(above -> above.resolve(".sfo"))
                 .filter(links -> Files.exists(volume.at(links), LinkOption.NOFOLLOW_LINKS))
                 .forEach(internal::add);
+        HoldingArea.nested(catalog.root()).forEach(top -> internal.add(top.resolve(".sfo")));
         return internal;
     }
 
@@ -358,10 +363,19 @@ record RestoreSteps(
      *
      * @param undo the snapshot that has the replaced data
      */
-    void replace(String snapshot, Optional<String> undo) throws IOException, HostException {
+    void replace(String snapshot, Optional<String> undo, TreeCopy.Saved saved) throws IOException, HostException {
         if (plan.orElseThrow().oneFile()) {
             stage(snapshot);
-            unstage(true);
+            catalog.withLiveView(call, live -> {
+                try (Held staging = holdStaging(live);
+                        Removal removal = new Removal(live)) {
+                    Path copy = new Tree(staging.path()).at(path());
+                    removal.replace(to(), copy, version -> saved.test(version, true));
+                    place(copy, live);
+                    return removal.discard();
+                }
+            });
+            unstage(false);
             return;
         }
         withViews(snapshot, (source, live) -> {
@@ -369,7 +383,7 @@ record RestoreSteps(
             if (undo.isPresent() && !path().equals(Tree.TOP)) {
                 catalog.savedLinks(undo.get()).save(changes);
             }
-            copier().apply(changes, Optional.of(catalog.savedLinks(snapshot)));
+            copier().apply(changes, Optional.of(catalog.savedLinks(snapshot)), saved);
             for (Map.Entry<String, Long> lun : request.lunBytes().entrySet()) {
                 Path file = Path.of(lun.getKey());
                 // If the LUN has grown since the snapshot, extend the restored file to the LUN's current size.
@@ -390,12 +404,11 @@ record RestoreSteps(
 
     /** A directory that clients cannot enter, in the subvolume or dataset of the destination. */
     private Path staging(Tree live) throws IOException {
-        Path top = nearestDirectory(live, Tree.parent(to()));
-        Object device = Files.getAttribute(live.at(top), "unix:dev");
-        while (!top.equals(Tree.TOP) && device.equals(Files.getAttribute(live.at(Tree.parent(top)), "unix:dev"))) {
-            top = Tree.parent(top);
-        }
-        return live.at(top).resolve(".sfo/restoring");
+        return live.at(HoldingArea.top(live, to())).resolve(STAGING);
+    }
+
+    private Held holdStaging(Tree live) throws IOException {
+        return HoldingArea.holdPrivate(live.at(HoldingArea.top(live, to())), STAGING);
     }
 
     /** Copies the data to a staging directory that clients cannot see. Used if the restore replaces one file or nothing. */
@@ -403,8 +416,12 @@ record RestoreSteps(
         withViews(snapshot, (source, live) -> {
             Path staging = staging(live);
             Tree.delete(staging, cancellation);
-            Tree.createPrivateDirectory(staging);
-            copier().apply(toStaging(source, staging), Optional.empty());
+            try (Held directory = holdStaging(live)) {
+                copier().apply(
+                                toStaging(source, directory.path().resolve(".")),
+                                Optional.empty(),
+                                (version, overwritten) -> true);
+            }
             copier().createParents(source, live, to());
             return staging;
         });
@@ -412,23 +429,10 @@ record RestoreSteps(
 
     /** Removes the staging directory. If {@code place}, first moves the copy to its destination. */
     void unstage(boolean place) throws IOException, HostException {
-        removeViews(catalog, call);
-        try {
-            catalog.access().confine(catalog.root(), catalog.point(LIVE), call);
-            Tree live = new Tree(catalog.point(LIVE).toRealPath());
+        catalog.withLiveView(call, live -> {
             Tree staging = new Tree(staging(live));
             if (place && staging.find(path()).exists()) {
-                exec.need(
-                        call,
-                        "mv",
-                        plan.orElseThrow().oneFile() ? "--force" : "--no-clobber",
-                        "--no-target-directory",
-                        staging.at(path()).toString(),
-                        live.at(to()).toString());
-                if (staging.find(path()).exists()) {
-                    throw new HostException(
-                            "a client has created " + request.to().substring(1) + " meanwhile");
-                }
+                place(staging.at(path()), live);
             }
             Tree.delete(staging.root(), cancellation);
             try (Stream<Path> others = Files.list(staging.root().resolveSibling(""))) {
@@ -438,8 +442,23 @@ record RestoreSteps(
             } catch (NoSuchFileException neverCreated) {
                 // Nothing to remove: a nested subvolume or dataset may have no .sfo directory.
             }
-        } finally {
-            removeViews(catalog, call);
+            return staging;
+        });
+    }
+
+    /** Does nothing if the copy is in place already. */
+    private void place(Path copy, Tree live) throws IOException, HostException {
+        if (Inode.of(copy).exists()) {
+            exec.need(
+                    call,
+                    "mv",
+                    "--no-clobber",
+                    "--no-target-directory",
+                    copy.toString(),
+                    live.at(to()).toString());
+        }
+        if (Inode.of(copy).exists()) {
+            throw new HostException("a client has created " + request.to().substring(1) + " meanwhile");
         }
     }
 }

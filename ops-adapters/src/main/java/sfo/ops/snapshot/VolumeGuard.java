@@ -1,5 +1,7 @@
 package sfo.ops.snapshot;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.AutoService;
@@ -16,6 +18,20 @@ public interface VolumeGuard {
     /** Waits until no snapshot command is running on the volume. Fails while a restore is unfinished. */
     default <T> T exclusively(String group, AutoService service, Call call, Work<T> work) throws HostException {
         return work.run();
+    }
+
+    @FunctionalInterface
+    interface InView<T> {
+        T run(Path view) throws IOException, HostException;
+    }
+
+    /**
+     * Within {@link #exclusively}, works on a view of the volume in which no symbolic link is followed. What a crash or
+     * an error leaves in the volume's holding area is put back.
+     */
+    default <T> T confined(String group, String volume, Path root, Call call, InView<T> work)
+            throws IOException, HostException {
+        return work.run(root);
     }
 
     @FunctionalInterface

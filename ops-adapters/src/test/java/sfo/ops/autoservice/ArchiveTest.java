@@ -165,7 +165,10 @@ class ArchiveTest {
     @Test
     void succeedsIfAClientRemovesTheEmptiedDirectory() throws Exception {
         Path source = write("tank/in/scan", "new");
-        script("rm", Exec.find("rm").orElseThrow() + " \"$@\" && rmdir " + source.getParent());
+        script(
+                "sync",
+                "case \"$*\" in */tank/in*) rmdir " + source.getParent() + ";; esac; exec "
+                        + Exec.find("sync").orElseThrow() + " \"$@\"");
         assertThat(tier("local")).isEqualTo(1);
         assertThat(source.getParent()).doesNotExist();
         assertThat(archived("in/scan")).hasContent("new");
@@ -184,9 +187,9 @@ class ArchiveTest {
         write("archive/scan", "old");
         write("tank/scan", "new");
         write("tank/other", "other");
-        script("rm", "kill -KILL $$");
+        script("sync", "case \"$*\" in */tank*) kill -KILL $$;; esac");
         assertThatThrownBy(() -> tier("local")).isInstanceOf(HostException.class);
-        Files.delete(dir.resolve("bin/rm"));
+        Files.delete(dir.resolve("bin/sync"));
         assertThat(tier("local")).isEqualTo(2);
         assertThat(archived("").toFile().list()).containsExactlyInAnyOrder("scan", "other", CONFLICT);
         assertThat(archived(CONFLICT).toFile().list()).containsExactly("scan");

@@ -27,6 +27,14 @@ class BtrfsRestoreTest extends RestoreContract {
     }
 
     @Test
+    void tieringPutsBackAFileOfANestedSubvolume() throws Exception {
+        onVolume("btrfs subvolume create data/home; echo old | tee data/home/{idle,busy}");
+        assertThat(tier(WITHDRAWN, () -> onVolume("echo later >>$(find . -name busy)")))
+                .isEqualTo(2);
+        assertThat(onVolume("ls -A data/home; cat data/home/busy")).isEqualTo("busy\nold\nlater\n");
+    }
+
+    @Test
     void findsAFileThatWasChangedThroughAnotherLink() throws Exception {
         onVolume("ln other/file data/docs/link");
         snapshot();

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,7 +24,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.VolumeSnapshots;
+import sfo.ops.autoservice.Services;
+import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.volume.fs.MountedVolumes;
@@ -34,11 +38,13 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.SnapshotDirectory;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
+import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
 import sfo.protocol.peer.BrowseRequest;
+import sfo.protocol.plan.Resource;
 import sfo.testing.HostTest;
 
 /**
@@ -51,6 +57,11 @@ abstract class RestoreContract extends Sandbox {
     static final String SNAPSHOT = new SnapshotName("monday", SnapshotView.MANUAL, Instant.EPOCH).id();
     private static final Map<String, String> RESOURCES =
             Map.of("smb:s", "/data", "nfs:n", "/other", "lun:vm/1", "/luns/vm");
+
+    /** Tiering's flush of the verified copies. */
+    private static final String ARCHIVED = "xargs -0 sync";
+    /** Tiering's flush after it has moved the files out of the clients' reach. */
+    static final String WITHDRAWN = "xargs --null .*sync --";
 
     /** Simulates the death of the process. It is an Error so that no exception handler catches it. */
     private static final class Killed extends Error {
@@ -386,6 +397,141 @@ abstract class RestoreContract extends Sandbox {
         assertThat(root.resolve("data/docs/letter")).hasContent("old");
         undo("/data/docs/letter");
         assertThat(root.resolve("data/docs/letter")).hasContent("new");
+    }
+
+    /** Starts a program that has the file open. The result makes it append a line, flush the file and exit. */
+    private Callable<Integer> openForWriting(String path) throws IOException {
+        Process writer =
+                spawn("bash", "-ec", "exec 3>>$0; echo; read; echo later >&3; sync /dev/fd/3", root.resolve(path));
+        assertThat(writer.getInputStream().read()).isEqualTo('\n');
+        return () -> {
+            writer.getOutputStream().write('\n');
+            writer.getOutputStream().close();
+            return writer.waitFor();
+        };
+    }
+
+    @Test
+    void anOpenFileIsKeptWithItsLaterWrites() throws Exception {
+        snapshot();
+        for (String path : List.of("/data/docs/letter", "/data", "/")) {
+            onVolume("echo newer >data/docs/letter");
+            Callable<Integer> write = openForWriting("data/docs/letter");
+            Answer answer = attempt(request(SNAPSHOT, path, path, false));
+            assertThat(answer.exit()).as(answer.text()).isEqualTo(ExitCode.DONE);
+            assertThat(write.call()).isZero();
+            assertThat(onVolume("cat data/docs/letter{,.sfo-kept-1}")).as(path).isEqualTo("old\nnewer\nlater\n");
+            assertThat(answer.text()).endsWith(": data/docs/letter.sfo-kept-1");
+        }
+    }
+
+    @Test
+    void anOpenFileThatTheSnapshotLacksStaysDespiteACrash() throws Exception {
+        snapshot();
+        onVolume("mkdir -m 750 data/new; chown 77 data/new; echo new | tee data/new/{open,closed}");
+        Callable<Integer> write = openForWriting("data/new/open");
+        killAt("copy", request(SNAPSHOT, "/data", "/data", false));
+        assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
+        assertThat(write.call()).isZero();
+        assertThat(onVolume("cat data/new/*; stat -c %a:%u data/new")).isEqualTo("new\nlater\n750:77\n");
+    }
+
+    @Test
+    void aFileThatChangesAfterItWasSavedIsKept() throws Exception {
+        snapshot();
+        onVolume("echo newer >data/docs/letter");
+        killAt("save", request(SNAPSHOT, "/data/docs/letter", "/data/docs/letter", false));
+        boolean[] written = {false};
+        beforeCommand = argv -> {
+            if (!written[0] && unchecked(this::latest).stage() == RestoreState.Stage.COPY) {
+                written[0] = true;
+                // zfs-fuse stores whole seconds.
+                Instant saved = Instant.now();
+                until(() -> Instant.now().isAfter(saved.plusMillis(1100)));
+                onVolume("echo newest >../draft; touch -r data/docs/letter ../draft; cp -p ../draft data/docs/letter");
+            }
+        };
+        assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
+        assertThat(onVolume("cat data/docs/letter{,.sfo-kept-1}")).isEqualTo("old\nnewest\n");
+    }
+
+    /** Tiers the files of {@code data}. Runs the action before the first command whose line matches the pattern. */
+    int tier(String command, Callable<?> action) throws HostException {
+        VolumeServices services = new VolumeServices(dir.resolve("run"), exec, place, host);
+        sh("mkdir -p archive");
+        AutoService tier = Services.of(
+                AutoService.Kind.TIER, "data", dir + "/archive", false, new AutoService.Selection("", 0, 1));
+        services.adapter().apply(new Resource.AutoServices("g", List.of(tier)), call());
+        List<ServiceRuns.Seen> files = services.candidates("g", tier, file -> true, 10, call());
+        beforeCommand = argv -> {
+            if (String.join(" ", argv).matches(command)) {
+                beforeCommand = later -> {};
+                unchecked(action);
+            }
+        };
+        return services.move("g", tier, files, call()).moved();
+    }
+
+    @Test
+    void tieringSkipsAnOpenFile() throws Exception {
+        onVolume("echo old >data/closed; ln data/closed data/link");
+        Callable<Integer> write = openForWriting("data/docs/letter");
+        assertThat(tier("", () -> "")).isEqualTo(2);
+        assertThat(write.call()).isZero();
+        assertThat(onVolume("find data ../archive -type f | sort; cat data/docs/letter"))
+                .isEqualTo("../archive/closed\n../archive/link\ndata/docs/letter\nold\nlater\n");
+    }
+
+    @Test
+    void tieringKeepsAFileThatIsOpenedOrSavedAfterItsCopyWasVerified() throws Exception {
+        onVolume("echo old >data/saved");
+        List<Callable<Integer>> writes = new ArrayList<>();
+        assertThat(tier(ARCHIVED, () -> {
+                    onVolume("echo new >data/draft; touch -r data/saved data/draft; mv data/draft data/saved");
+                    return writes.add(openForWriting("data/docs/letter"));
+                }))
+                .isZero();
+        assertThat(writes.get(0).call()).isZero();
+        assertThat(onVolume("cat data/saved data/docs/letter")).isEqualTo("new\nold\nlater\n");
+    }
+
+    @Test
+    void tieringPutsBackAFileThatIsWrittenThroughItsHandle() throws Exception {
+        String inode = onVolume("stat -c %i data/docs/letter");
+        assertThat(tier(WITHDRAWN, () -> onVolume("echo later >>$(find . -name letter); rmdir data/docs")))
+                .isZero();
+        assertThat(onVolume("cat data/docs/letter; stat -c %i data/docs/letter"))
+                .isEqualTo("old\nlater\n" + inode);
+    }
+
+    @Test
+    void tieringFollowsNoLinkInAParentsPlace() throws Exception {
+        onVolume("cp -a data/docs ../outside");
+        assertThat(tier(ARCHIVED, () -> onVolume("mv data/docs moved; ln -s " + dir + "/outside data/docs")))
+                .isZero();
+        assertThat(dir.resolve("outside/letter")).exists();
+
+        onVolume("rm -r data/docs ../archive/docs; mv moved data/docs");
+        assertThatThrownBy(() ->
+                        tier("rsync .*", () -> onVolume("mv data/docs moved; ln -s " + dir + "/outside data/docs")))
+                .isInstanceOf(HostException.class);
+        assertThat(dir.resolve("archive")).isEmptyDirectory();
+    }
+
+    @Test
+    void filesThatTieringHasWithdrawnReturnAfterACrash() throws Exception {
+        onVolume("echo old >data/saved");
+        assertThatThrownBy(() -> tier(WITHDRAWN, () -> {
+                    onVolume("cp -a .sfo/withdrawn at-crash; echo new >data/saved");
+                    throw new Killed();
+                }))
+                .isInstanceOf(Killed.class);
+        onVolume("rm data/docs/letter data/saved.*; mv at-crash .sfo/withdrawn");
+        startAgent();
+        host.onServed("g", "tank", Claim.NONE);
+        until(() -> !Files.exists(root.resolve(".sfo/withdrawn")));
+        assertThat(host.abandon("g", "tank")).isFalse();
+        assertThat(onVolume("cat data/docs/letter data/saved{,.sfo-kept-1}")).isEqualTo("old\nnew\nold\n");
     }
 
     @Test

@@ -178,7 +178,7 @@ final class RestoreSnapshot extends SnapshotCommands.OnSnapshot {
                         "the clients of all NFS exports wait until the restore ends; a restore with --to pauses nothing");
             }
             if (plan.oneFile()) {
-                table.row("Warning", "close the file on every client first");
+                table.row("Warning", "a client that has the file open goes on writing to NAME.sfo-kept-N");
             } else if (plan.stops().stream().anyMatch(resource -> resource.startsWith("lun:"))) {
                 table.row("Warning", "unmount these LUNs on every initiator first");
             }

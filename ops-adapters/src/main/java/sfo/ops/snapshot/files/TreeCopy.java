@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +16,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
 /**
- * Carries out {@link Changes}. rsync creates files and hard links, and sets owners, times, ACLs and extended
- * attributes. rsync cannot clone a file or copy selected ranges, so this class does those things before it runs rsync.
+ * Carries out {@link Changes}. rsync creates files and hard links, and sets the attributes of those and of directories.
+ * rsync cannot clone a file or copy selected ranges, so this class completes such files before it runs rsync.
  * Repeating an interrupted copy is safe.
  *
  * @param owners whether to copy owners, ACLs and extended attributes
@@ -25,8 +26,23 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
     private static final int LONGEST_ERROR = 400;
     private static final int REPORT_EVERY = 1000;
 
-    /** Makes the target equal to the source. */
-    public void apply(Changes changes, Optional<SavedLinks> links) throws IOException, HostException {
+    /** Tells which versions of the target's files may be deleted or overwritten. */
+    public interface Saved {
+        boolean test(Removal.Version version, boolean overwritten);
+    }
+
+    /**
+     * Makes the target equal to the source. A file that is open or not {@code saved} is moved to the
+     * {@link HoldingArea}. LUN files are exempt, because they must keep their inodes.
+     */
+    public void apply(Changes changes, Optional<SavedLinks> links, Saved saved) throws IOException, HostException {
+        try (Removal removal = new Removal(changes.selection.target())) {
+            apply(changes, links, saved, removal);
+        }
+    }
+
+    private void apply(Changes changes, Optional<SavedLinks> links, Saved saved, Removal removal)
+            throws IOException, HostException {
         Selection selection = changes.selection;
         // Deletions come first, to free their space.
         changes.forEach(change -> {
@@ -35,14 +51,21 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
             boolean stays =
                     found.isDirectory() ? wanted.isDirectory() : found.isFile() && wanted.isFile() && !change.linked();
             if (found.exists() && !stays) {
-                Tree.delete(selection.target().at(change.path()), changes.cancellation);
+                removal.delete(change.path(), version -> saved.test(version, wanted.isFile()), changes.cancellation);
             }
         });
-        copy(
-                changes,
-                selection,
-                change -> change.inSource()
-                        && !(links.isPresent() && links.get().link(selection.target(), change.path())));
+        copy(changes, selection, change -> {
+            Path path = change.path();
+            if (change.inSource()
+                    && !selection.luns().contains(path)
+                    && Inode.of(selection.target().at(path)).isFile()
+                    && removal.closed(path)
+                            .filter(version -> saved.test(version, true))
+                            .isEmpty()) {
+                removal.keep(path);
+            }
+            return change.inSource() && !(links.isPresent() && links.get().link(selection.target(), path));
+        });
     }
 
     /**
@@ -89,8 +112,9 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
         long[] visited = {0};
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(names))) {
             changes.forEach(change -> {
-                if (wanted.test(change) && !change.path().equals(Tree.TOP)) {
-                    prepare(selection, change, changes.cancellation);
+                if (wanted.test(change)
+                        && !change.path().equals(Tree.TOP)
+                        && !prepare(selection, change, changes.cancellation)) {
                     out.write(Tree.terminated(change.path()));
                 }
                 if (++visited[0] % REPORT_EVERY == 0) {
@@ -104,7 +128,8 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
                 "--hard-links",
                 "--sparse",
                 "--inplace",
-                "--size-only",
+                // A local program may have created the file since it was prepared.
+                "--ignore-existing",
                 "--no-implied-dirs",
                 "--from0",
                 "--files-from=" + names);
@@ -113,7 +138,8 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
         }
     }
 
-    private static void prepare(Selection selection, Changes.Change change, Cancellation cancellation)
+    /** Returns whether the entry is complete, so that rsync has nothing to do. */
+    private boolean prepare(Selection selection, Changes.Change change, Cancellation cancellation)
             throws IOException, HostException {
         Path from = selection.source().at(change.path());
         Path to = selection.target().at(change.path());
@@ -138,7 +164,16 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
                     }
                 }
             }
+            Metadata metadata = Metadata.read(from, owners);
+            if (owners) {
+                metadata.applyTo(to);
+            } else {
+                Files.setAttribute(to, "unix:mode", metadata.mode() & 07777);
+                Files.setLastModifiedTime(to, FileTime.from(metadata.modified()));
+            }
+            return true;
         }
+        return false;
     }
 
     /** Creates the missing directories above a path, with the source's attributes, or else those of their parent. */
