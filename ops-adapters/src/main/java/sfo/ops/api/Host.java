@@ -190,8 +190,11 @@ public interface Host {
 
     /** Creates the missing directories of valid shares whose volumes are mounted here. Returns them, parents first. */
     default List<Path> createShareDirectories(GroupDefinition group, List<Share> shares) throws HostException {
-        return MissingDirectories.create(shares, volume -> mountPoint(group.name(), volume));
+        return List.of();
     }
+
+    /** Removes what {@link #createShareDirectories} has returned, unless a client has used it meanwhile. */
+    default void removeShareDirectories(List<Path> created) throws HostException {}
 
     /** Throws if {@link #setPermissions} could not make these directories usable. */
     default void checkPermissions(GroupDefinition group, List<Permissions.Directory> directories)
@@ -207,7 +210,7 @@ public interface Host {
     default void repairModes(GroupDefinition group) throws HostException {}
 
     default DirectoryContents contents(String group, Share share) {
-        return MissingDirectories.contents(mountPoint(group, share.volume()).resolve(share.directory()));
+        return DirectoryContents.MISSING;
     }
 
     /**
@@ -221,9 +224,7 @@ public interface Host {
     }
 
     /** Lets the users of a share that was read-only write to its directory, if that has never been used. */
-    default void openShareDirectory(String group, Share share) throws HostException {
-        MissingDirectories.open(share, mountPoint(group, share.volume()));
-    }
+    default void openShareDirectory(String group, Share share) throws HostException {}
 
     /**
      * The Unix accounts and SMB passwords of groups' users. Empty if this host manages no accounts, as is the case for

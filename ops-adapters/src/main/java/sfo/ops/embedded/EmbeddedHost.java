@@ -19,7 +19,6 @@ import sfo.config.load.Settings;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.FenceDevices;
-import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
@@ -30,6 +29,7 @@ import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.fence.FenceAgents;
+import sfo.ops.path.HostWithDirectories;
 import sfo.ops.snapshot.HostSnapshots;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.fs.CreatedDirectories;
@@ -44,7 +44,7 @@ import sfo.protocol.plan.Resource;
  * A host that is simulated in a directory of a {@link World}. Opening it powers it on; if it is already on, its
  * resources stay up, as after an agent restart. After a power cut, every call on this instance fails.
  */
-public final class EmbeddedHost implements Host, AutoCloseable {
+public final class EmbeddedHost implements HostWithDirectories, AutoCloseable {
     static final String FRONT_NIC = "eth0";
     static final String STORAGE_NIC = "eth1";
 

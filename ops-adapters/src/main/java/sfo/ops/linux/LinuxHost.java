@@ -59,6 +59,7 @@ import sfo.ops.offsite.restore.EndingRestores;
 import sfo.ops.offsite.restore.RunningRestores;
 import sfo.ops.offsite.restore.VolumeRestores;
 import sfo.ops.offsite.view.MountedViews;
+import sfo.ops.path.HostWithDirectories;
 import sfo.ops.replaced.RestoreGuards;
 import sfo.ops.selftest.SelfTests;
 import sfo.ops.server.GroupServers;
@@ -120,7 +121,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
 /** A Linux appliance. */
-public final class LinuxHost implements Host, AutoCloseable {
+public final class LinuxHost implements HostWithDirectories, AutoCloseable {
     /** Volumes are mounted below this directory, at {@code GROUP/VOLUME}. */
     private static final Path MOUNTS = Path.of("/srv/sfo");
 
@@ -455,7 +456,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public List<Lack> lacks(Predicate<String> plugins) {
-        List<Lack> lacks = new ArrayList<>(Host.super.lacks(plugins));
+        List<Lack> lacks = new ArrayList<>(HostWithDirectories.super.lacks(plugins));
         choices()
                 .filter(choice -> plugins.test(choice.name()))
                 .forEach(choice -> lacks.addAll(choice.lacks().get()));

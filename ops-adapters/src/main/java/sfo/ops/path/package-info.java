@@ -1,4 +1,4 @@
-/** Reaches files by paths that clients can change. Depends on no other package, so that every adapter can use it. */
+/** Reaches files by paths that clients can change. Depends only on the adapter interfaces. */
 @NullMarked
 package sfo.ops.path;
 

@@ -15,7 +15,6 @@ import sfo.agent.rules.saga.Planner;
 import sfo.ops.api.Call;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
-import sfo.ops.api.MissingDirectories;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
@@ -138,7 +137,7 @@ final class SharePreparation {
 
     /** After a change that failed. */
     void abandon() throws HostException {
-        MissingDirectories.remove(created);
+        host.removeShareDirectories(created);
     }
 
     /** Sets the permissions once the servers have the new rights, so that a failed change has altered no file. */

@@ -1,4 +1,4 @@
-package sfo.ops.api;
+package sfo.ops.path;
 
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -18,13 +18,13 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import sfo.ops.path.Held;
+import sfo.ops.api.HostException;
 import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Share;
 
 /** Creates the directories of new shares, so that the clients of a writable share can write to them. */
-public final class MissingDirectories {
+final class MissingDirectories {
     private static final Pattern ONE_NAME = Pattern.compile("[A-Za-z_][\\w.-]*");
     private static final Set<PosixFilePermission> READ_ONLY = PosixFilePermissions.fromString("rwxr-xr-x");
     private static final Path TOP = Path.of("/");
@@ -47,7 +47,7 @@ public final class MissingDirectories {
     }
 
     /** Removes what {@link #create} has returned. A directory that a client has used meanwhile stays. */
-    public static void remove(List<Path> created) throws HostException {
+    static void remove(List<Path> created) throws HostException {
         for (int at = created.size() - 1; at >= 0; at--) {
             Path directory = created.get(at);
             try (Held parent = Held.exactly(TOP, TOP.relativize(directory.resolveSibling("")), entry -> {})) {

@@ -1,4 +1,4 @@
-package sfo.ops.api;
+package sfo.ops.path;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.api.HostException;
 import sfo.protocol.model.Share;
 
 class MissingDirectoriesTest {
