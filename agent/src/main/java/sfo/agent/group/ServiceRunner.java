@@ -301,7 +301,9 @@ final class ServiceRunner {
             stayed += moved.changed();
             if (found.size() < BATCH || moved.moved() == 0) {
                 return files + " files moved, " + bytes + " bytes"
-                        + (stayed == 0 ? "" : "; " + stayed + " skipped because they were modified during the move");
+                        + (stayed == 0
+                                ? ""
+                                : "; " + stayed + " skipped because they were open, or modified during the move");
             }
         }
     }

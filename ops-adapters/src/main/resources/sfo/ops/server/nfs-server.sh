@@ -17,6 +17,8 @@ wait $rpcbind || {
 read -r version <"$1/version" || :
 # Without a lock manager, clients wait for ever. Without a status monitor, it refuses each lock at once.
 options='s/^    Enable_NLM = false/    Enable_NLM = true; NLM_Port = 32803; #&/'
+# By default, a file that a client has used stays open until descriptors run short, so tiering would never move it.
+options="$options; s/^    Dir_Chunk = /    FD_LWMark_Percent = 0; LRU_Run_Interval = 10;&/"
 # NFS-Ganesha 6 exits without CAP_SYS_RESOURCE unless that is allowed. Its RPC library shuts a UDP socket down after the
 # first request and then spins, which fails a kernel client's mount. Version 4 has neither fault. See NfsGlobals.
 case $version in

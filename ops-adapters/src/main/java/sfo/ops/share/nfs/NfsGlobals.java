@@ -27,11 +27,14 @@ final class NfsGlobals {
     /** What {@code nfs-server.sh} inserts before the line that disables locks, so that lock requests are refused. */
     private static final String REFUSE_LOCKS = "    Enable_NLM = true; NLM_Port = 32803; #";
 
+    /** What {@code nfs-server.sh} adds to the cache's block, so that idle files are closed. */
+    private static final String CLOSE_IDLE = "    FD_LWMark_Percent = 0; LRU_Run_Interval = 10;";
+
     private NfsGlobals() {}
 
     /** Removes the options that the start script added. They depend on the host, and must not cause a restart. */
     static String withoutStartOptions(String file) {
-        return file.replace(START_OPTIONS, "").replace(REFUSE_LOCKS, "");
+        return file.replace(START_OPTIONS, "").replace(REFUSE_LOCKS, "").replace(CLOSE_IDLE, "");
     }
 
     static boolean enablesLocks(String config) {

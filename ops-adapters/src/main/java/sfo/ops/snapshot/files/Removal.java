@@ -37,7 +37,8 @@ import sfo.ops.volume.fs.FileId;
 public final class Removal implements AutoCloseable {
     private static final int AT_FDCWD = -100;
     private static final int RENAME_EXCHANGE = 2;
-    private static final Duration LONGEST_RESCUE = Duration.ofSeconds(10);
+    /** Longer than NFS-Ganesha keeps an idle file open. */
+    private static final Duration LONGEST_RESCUE = Duration.ofSeconds(30);
 
     private static final class C {
         static {
