@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -26,6 +27,7 @@ import sfo.ops.api.LunFiles;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.RestoreMark;
+import sfo.ops.path.Held;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
@@ -65,12 +67,15 @@ public final class AllocatedFiles implements LunFiles {
                 throw new HostException("nothing is mounted at " + mount + "; run: sfo cdp show " + group);
             }
             RestoreMark.requireWhole(mount);
+            Held.resolve(mount, lun.path());
             if (Files.exists(file)) {
                 need(file, lun);
                 if (bytes(file) > lun.bytes()) {
                     throw wrongSize(file, lun);
                 }
-                Files.setPosixFilePermissions(file, OWNER_ONLY);
+                try (Held held = Held.open(mount, lun.path())) {
+                    Files.setPosixFilePermissions(held.path(), OWNER_ONLY);
+                }
                 return false;
             }
             LunSpace space = space(group, lun.volume());
@@ -108,14 +113,16 @@ public final class AllocatedFiles implements LunFiles {
         } catch (IOException e) {
             throw new HostException("cannot create " + file + ": " + e, e);
         } finally {
-            delete(fresh);
+            delete(mount, fresh);
         }
     }
 
     @Override
     public void grow(String group, Lun lun, Call call) throws HostException {
         Path file = mountPoints.apply(group, lun.volume()).resolve(lun.path());
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        try (Held held = Held.open(mountPoints.apply(group, lun.volume()), lun.path());
+                FileChannel channel =
+                        FileChannel.open(held.path(), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             long size = channel.size();
             long more = lun.bytes() - size;
             long free = unreserved(Objects.requireNonNull(file.getParent()), call);
@@ -135,7 +142,7 @@ public final class AllocatedFiles implements LunFiles {
                             Long.toString(size),
                             "--length",
                             Long.toString(more),
-                            file.toString());
+                            held.path().toString());
                 }
                 channel.write(ByteBuffer.allocate(1), lun.bytes() - 1);
             }
@@ -222,13 +229,16 @@ public final class AllocatedFiles implements LunFiles {
     @Override
     public void remove(String group, Lun lun, Call call) throws HostException {
         Path mount = mountPoints.apply(group, lun.volume());
-        delete(LioReservations.file(mount, lun));
-        delete(mount.resolve(lun.path()));
+        delete(mount, LioReservations.file(mount, lun));
+        delete(mount, mount.resolve(lun.path()));
     }
 
-    private static void delete(Path file) throws HostException {
-        try {
-            Durable.delete(file);
+    private static void delete(Path mount, Path file) throws HostException {
+        try (Held parent =
+                Held.open(mount, mount.relativize(file.resolveSibling("")).toString())) {
+            Durable.delete(parent.path().resolve(file.getFileName()));
+        } catch (NoSuchFileException | Held.Redirected notThere) {
+            // What a client's link leads to is not the LUN's file.
         } catch (IOException e) {
             throw new HostException("cannot remove " + file + ": " + e, e);
         }

@@ -3,8 +3,10 @@ package sfo.ops.iscsi;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import sfo.ops.api.HostException;
+import sfo.ops.path.Held;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.ResourceNames;
@@ -26,6 +28,9 @@ public final class TargetChecks {
                 faults.put(name, file + " has " + bytes + " bytes, expected " + lun.bytes());
             } else if (!Files.isWritable(file)) {
                 faults.put(name, file + " is not writable");
+            } else {
+                Held.fault(Path.of(Objects.requireNonNull(mounts.get(lun.volume()))), lun.path())
+                        .ifPresent(link -> faults.put(name, link));
             }
         }
         if (target.chapUser().isPresent()) {

@@ -21,7 +21,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.Drills;
 import sfo.ops.api.FenceDevices;
 import sfo.ops.api.HealthProbes;
-import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;

@@ -12,6 +12,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.path.Held;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.protocol.model.AutoService;
@@ -114,26 +115,29 @@ public final class CopyOwnership {
      * does not prove that the restore is complete.
      */
     private void requireRestoreFinished(Call call) throws HostException {
-        if (!restoredMarks().isEmpty()) {
+        if (place.sides(group, service.volume()).stream()
+                .anyMatch(side -> !restoredMarks(side).isEmpty())) {
             requireNoLoss(call);
             removeRestoredMarks();
         }
     }
 
-    private List<Path> restoredMarks() throws HostException {
-        return place.sides(group, service.volume()).stream()
-                .map(side -> side.resolve(service.path()).resolve(DestinationMarks.DIRECTORY))
-                .flatMap(directory -> Stream.of(directory.resolve(mark), directory.resolve(mark + INHERITED)))
-                .filter(Files::isDirectory)
+    private List<Path> restoredMarks(Path side) {
+        Path directory = Path.of(service.path()).resolve(DestinationMarks.DIRECTORY);
+        return Stream.of(directory.resolve(mark), directory.resolve(mark + INHERITED))
+                .filter(path -> Files.isDirectory(side.resolve(path))
+                        && Held.fault(side, path.toString()).isEmpty())
                 .toList();
     }
 
     private void removeRestoredMarks() throws HostException {
-        for (Path restored : restoredMarks()) {
-            try {
-                Durable.delete(restored);
-            } catch (IOException e) {
-                throw new HostException("cannot remove " + restored + ": " + e, e);
+        for (Path side : place.sides(group, service.volume())) {
+            for (Path restored : restoredMarks(side)) {
+                try (Held parent = Held.open(side, restored.resolveSibling("").toString())) {
+                    Durable.delete(parent.path().resolve(restored.getFileName()));
+                } catch (IOException e) {
+                    throw new HostException("cannot remove " + side.resolve(restored) + ": " + e, e);
+                }
             }
         }
     }

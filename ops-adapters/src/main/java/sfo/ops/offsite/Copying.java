@@ -13,6 +13,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.listing.Entry;
+import sfo.ops.path.Held;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.AutoService;
@@ -67,6 +68,7 @@ public final class Copying {
                 throw new HostException("path \"" + service.path() + "\": expected a directory on volume "
                         + service.volume() + "; the path resolves to a location outside the volume");
             }
+            Held.resolve(root, service.path());
             return folder;
         } catch (IOException e) {
             throw new HostException("cannot access " + folder + ": " + e.getMessage(), e);
@@ -106,7 +108,7 @@ public final class Copying {
         Path source = source(group, service);
         Optional<SnapshotVolume> volume = place.snapshots(group, service.volume());
         try {
-            Path directory = place.root(group, service.volume()).toRealPath().relativize(source.toRealPath());
+            Path directory = Held.resolve(place.root(group, service.volume()), service.path());
             return new SourceTree(
                     directory.toString(), volume.isPresent() ? volume.get().children(call) : List.of());
         } catch (IOException e) {
@@ -187,6 +189,12 @@ public final class Copying {
     Source source(String group, AutoService service, Optional<Path> snapshot, Call call) throws HostException {
         SourceTree tree = tree(group, service, call);
         Path root = snapshot.isPresent() ? snapshot.get().resolve(tree.directory()) : source(group, service);
+        try {
+            Held.exactly(snapshot.orElse(place.root(group, service.volume())), Path.of(tree.directory()), entry -> {})
+                    .close();
+        } catch (IOException e) {
+            throw new HostException("cannot read " + root + ": " + e.getMessage(), e);
+        }
         return new Source(
                 root,
                 tree,

@@ -14,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * A file or directory that was reached without following a client's symbolic link, and that no later rename or link can
@@ -46,6 +47,11 @@ public final class Held implements AutoCloseable {
 
         private Redirected(Path name, String reason) {
             super(name.toString(), null, reason);
+        }
+
+        @Override
+        public String getMessage() {
+            return getFile() + " " + getReason();
         }
     }
 
@@ -138,7 +144,9 @@ public final class Held implements AutoCloseable {
                 continue;
             }
             if (!isOurs(next)) {
-                throw new Redirected(next, "is a symbolic link that does not belong to root");
+                throw new Redirected(
+                        next,
+                        "is a symbolic link that does not belong to root; remove it, or accept it with chown -h root");
             }
             if (++links > MAX_LINKS) {
                 throw new Redirected(next, "is in a loop of symbolic links");
@@ -156,6 +164,16 @@ public final class Held implements AutoCloseable {
             throw new Redirected(root.resolve(path), "is a symbolic link to " + at + ", among the agent's records");
         }
         return top.relativize(at);
+    }
+
+    /** Why {@link #resolve} refuses the path, if it does. */
+    public static Optional<String> fault(Path root, String path) {
+        try {
+            resolve(root, path);
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
     }
 
     private static boolean isInRecords(Path path) {

@@ -52,17 +52,12 @@ record LunFile(Path mount, Path root, Path path) {
     }
 
     /** Whether the path leads through a client's symbolic link, so that the file there must not be served. */
-    boolean isRedirected() throws IOException {
+    boolean isRedirected() {
         return isRedirected(mount, path);
     }
 
-    private static boolean isRedirected(Path mount, Path path) throws IOException {
-        try {
-            Held.resolve(mount, mount.relativize(path).toString());
-            return false;
-        } catch (Held.Redirected link) {
-            return true;
-        }
+    private static boolean isRedirected(Path mount, Path path) {
+        return Held.fault(mount, mount.relativize(path).toString()).isPresent();
     }
 
     /** Clients may be able to change every directory above the file. */

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.ops.api.HostException;
+import sfo.ops.path.Held;
 import sfo.ops.server.ShareDirectories;
 import sfo.ops.share.nfs.KernelExports;
 import sfo.ops.share.nfs.NfsConf;
@@ -89,7 +90,7 @@ public final class ShareChecks {
                     && !real.equals(root.resolve(share.directory()).normalize())) {
                 return Optional.of(directory + " contains a symbolic link, which NFS-Ganesha does not export");
             }
-            return Optional.empty();
+            return Held.fault(root.resolveSibling(""), root.getFileName() + "/" + share.directory());
         } catch (IOException e) {
             return Optional.of(directory + " cannot be read: " + e);
         }

@@ -166,6 +166,21 @@ class CopyingTest extends Sandbox {
     }
 
     @Test
+    void readsNoDirectoryThroughAClientsLink() throws Exception {
+        require();
+        file("private/secret", "secret", then);
+        sh("ln -s private tank/link; chown -h 77 tank/link; ln -s .sfo tank/records");
+        for (String path : List.of("link", "records/smb")) {
+            AutoService sync = let(Kind.SYNC, path, false, Selection.NONE);
+            assertThatThrownBy(() -> host.sync(GROUP, sync, call())).hasMessageContaining("is a symbolic link");
+            AutoService tier = let(Kind.TIER, path, false, OLD);
+            assertThatThrownBy(() -> host.candidates(GROUP, tier, seen -> true, 100, call()))
+                    .hasMessageContaining("is a symbolic link");
+        }
+        assertThat(files(there)).isEmpty();
+    }
+
+    @Test
     void refusesMissingOrNestedDestination() throws Exception {
         AutoService sync = let(Kind.SYNC, "", false, Selection.NONE);
         host.check(GROUP, sync, call());

@@ -57,6 +57,20 @@ class AllocatedFilesTest extends Sandbox {
     }
 
     @Test
+    void changesNoFileThroughALinkThatLeavesTheVolume() throws Exception {
+        mount();
+        sh("mkdir outside; truncate -s 16M outside/disk; chmod 644 outside/disk; ln -s $PWD/outside tank/data");
+        Lun imported = new Lun(2, "tank", "data/disk", 16L << 20, LUN.serial());
+
+        assertThatThrownBy(() -> files().make("g1", imported, call())).hasMessageContaining("symbolic link");
+        assertThatThrownBy(() -> files().grow("g1", new Lun(2, "tank", "data/disk", 17L << 20, LUN.serial()), call()))
+                .hasMessageContaining("symbolic link");
+        files().remove("g1", imported, call());
+
+        assertThat(sh("stat -c %a:%s outside/disk")).isEqualTo("644:16777216");
+    }
+
+    @Test
     void aRefusedAllocationLeavesNoFile() throws Exception {
         assertThatThrownBy(() -> files().make("g1", LUN, call()))
                 .isInstanceOf(HostException.class)

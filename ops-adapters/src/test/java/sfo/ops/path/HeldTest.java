@@ -6,9 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import sfo.ops.Samples;
 import sfo.ops.Sandbox;
+import sfo.ops.iscsi.TargetChecks;
+import sfo.ops.share.ShareChecks;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Share;
 import sfo.testing.HostTest;
 
 @HostTest
@@ -29,6 +36,24 @@ class HeldTest extends Sandbox {
             run("touch", docs.path().resolve("two"));
         }
         assertThat(sh("ls outside tank/moved | xargs")).isEqualTo("outside: tank/moved: one two");
+    }
+
+    @Test
+    void aShareOrLunBehindAClientsLinkIsBroken() throws Exception {
+        sh("cd tank; truncate -s 16M data/disk; ln -s data link");
+        Map<String, String> mounts = Map.of("tank", volume.toString());
+        Share share = Samples.smb("docs", 1, "link/docs");
+        Lun lun = new Lun(1, "tank", "link/disk", 16L << 20, "5e71a1f1");
+        IscsiTarget target = new IscsiTarget("vm", IscsiTarget.iqn("g1", "vm"), 1, List.of(lun), List.of(), List.of());
+        assertThat(ShareChecks.fault(share, mounts, false)).isEmpty();
+        assertThat(TargetChecks.faults(target, mounts)).isEmpty();
+
+        sh("chown -h 77 tank/link");
+        assertThat(ShareChecks.fault(share, mounts, false).orElse("")).contains("does not belong to root");
+        assertThat(TargetChecks.faults(target, mounts).values())
+                .singleElement()
+                .asString()
+                .contains("link");
     }
 
     @Test

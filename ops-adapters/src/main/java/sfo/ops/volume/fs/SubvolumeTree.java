@@ -1,5 +1,6 @@
 package sfo.ops.volume.fs;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.path.Held;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 
 /**
@@ -78,20 +80,28 @@ public record SubvolumeTree(Exec exec, Path root) {
         }
         exec.need(call, "btrfs", "subvolume", "snapshot", root.toString(), staging.toString());
         for (String child : children) {
-            graft(root + "/" + child, staging + "/" + child, call);
+            // A client may have put a symbolic link in the place of a directory above the child.
+            try (Held source = Held.exactly(root, Path.of(child), entry -> {})) {
+                Held.exactly(staging, Path.of(child), entry -> {}).close();
+                graft(root + "/" + child, source.path(), staging + "/" + child, call);
+            } catch (IOException e) {
+                throw new HostException(
+                        "subvolume " + root + "/" + child + " was moved during the snapshot. Run the service again.",
+                        e);
+            }
         }
         new SubvolumeTree(exec, staging).setReadOnly(children, true, call);
         exec.need(call, "mv", "--no-target-directory", staging.toString(), target.toString());
     }
 
-    private void graft(String child, String placeholder, Call call) throws HostException {
+    private void graft(String child, Path source, String placeholder, Call call) throws HostException {
         if (!exec.need(call, "stat", "--printf=%i", placeholder).equals(PLACEHOLDER_INODE)) {
             throw new HostException("subvolume " + child + " was moved during the snapshot. Run the service again.");
         }
         String parent = placeholder.substring(0, placeholder.lastIndexOf('/'));
         String modified = exec.need(call, "stat", "--printf=%.9Y", parent);
         exec.need(call, "rmdir", placeholder);
-        exec.need(call, "btrfs", "subvolume", "snapshot", child, placeholder);
+        exec.need(call, "btrfs", "subvolume", "snapshot", source.toString(), placeholder);
         exec.need(call, "touch", "-m", "--date=@" + modified, parent);
     }
 
