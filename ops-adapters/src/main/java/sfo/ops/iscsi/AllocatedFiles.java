@@ -28,6 +28,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.RestoreMark;
 import sfo.ops.path.Held;
+import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
@@ -53,7 +54,7 @@ public final class AllocatedFiles implements LunFiles {
     private LunSpace space(String group, String volume) {
         return spaces.computeIfAbsent(
                 mountPoints.apply(group, volume),
-                mount -> new LunSpace(new LunDirectory(exec, mount, group + "." + volume)));
+                mount -> new LunSpace(new LunDirectory(new Zfs(exec, List.of()), mount, group + "." + volume)));
     }
 
     @Override

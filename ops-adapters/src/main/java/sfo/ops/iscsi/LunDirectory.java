@@ -5,14 +5,12 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
 import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.model.Share;
 
@@ -22,7 +20,7 @@ import sfo.protocol.model.Share;
  *
  * @param pool the name that the volume's pool has, if it has one
  */
-public record LunDirectory(Exec exec, Path mount, String pool) {
+public record LunDirectory(Zfs zfs, Path mount, String pool) {
     /** The least that files must leave unused in a pool with LUNs. */
     private static final long UNUSED_BYTES = 8 << 20;
 
@@ -48,7 +46,7 @@ public record LunDirectory(Exec exec, Path mount, String pool) {
             FileStore store = Files.getFileStore(mount);
             if (Files.notExists(path())) {
                 if (isZfs(store) && store.name().equals(pool)) {
-                    new Zfs(exec, List.of()).need(call, "zfs", "create", dataset());
+                    zfs.need(call, "zfs", "create", dataset());
                 } else {
                     Files.createDirectory(path());
                 }
@@ -86,8 +84,7 @@ public record LunDirectory(Exec exec, Path mount, String pool) {
      * free space, but otherwise fails them.
      */
     void reserve(long bytes, Call call) throws HostException {
-        Zfs zfs = new Zfs(exec, List.of());
-        Map<String, Long> found = properties(zfs, call);
+        Map<String, Long> found = properties(call);
         ToLongFunction<String> ofLuns = name -> found.getOrDefault(dataset() + " " + name, 0L);
         ToLongFunction<String> ofRoot = name -> found.getOrDefault(pool + " " + name, 0L);
         // Snapshots count against a reservation.
@@ -104,7 +101,7 @@ public record LunDirectory(Exec exec, Path mount, String pool) {
     }
 
     /** The properties of both datasets from one moment, by dataset and name. */
-    private Map<String, Long> properties(Zfs zfs, Call call) throws HostException {
+    private Map<String, Long> properties(Call call) throws HostException {
         String names = "used,referenced,usedbysnapshots,available,reservation,refquota";
         return zfs.table(3, call, "zfs", "get", "-Hp", "-o", "name,property,value", names, pool, dataset()).stream()
                 .filter(row -> row[2].matches("\\d+")) // An old pool has no usedbysnapshots.

@@ -18,7 +18,6 @@ import sfo.ops.iscsi.LunSpaceRules.Exposure;
 import sfo.ops.iscsi.LunSpaceRules.LunFacts;
 import sfo.ops.iscsi.LunSpaceRules.Room;
 import sfo.ops.server.RunFiles;
-import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
@@ -146,9 +145,7 @@ final class LunSpace {
         boolean shared = (reserved < 0 || !first.file().startsWith(directory.path()))
                 && group.shares().stream()
                         .anyMatch(share -> share.volume().equals(first.lun().volume()));
-        boolean snapshots = !new Zfs(directory.exec(), List.of())
-                .snapshots(store.name(), call)
-                .isEmpty();
+        boolean snapshots = !directory.zfs().snapshots(store.name(), call).isEmpty();
         Exposure exposure = snapshots ? Exposure.SNAPSHOTS : shared ? Exposure.SHARES : Exposure.NONE;
         return luns.stream().map(lun -> lun.with(exposure)).toList();
     }

@@ -16,6 +16,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.ZfsDaemon;
 import sfo.ops.volume.fs.BtrfsVolume;
+import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
@@ -155,7 +156,7 @@ class LunSpaceTest extends Sandbox {
 
     @Test
     void aFileThatIsCopiedIntoTheDirectoryIsOverwrittenInPlace() throws Exception {
-        new LunDirectory(EXEC, mount("btrfs"), "g1.tank").create(call());
+        new LunDirectory(new Zfs(EXEC, List.of()), mount("btrfs"), "g1.tank").create(call());
         sh("truncate -s 32M sparse; cp sparse tank/luns/vm-1");
 
         until(() -> findings(LUN).isEmpty());

@@ -203,7 +203,7 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
         if (volume.fileSystem() == Volume.FileSystem.BTRFS
                 && luns.stream().anyMatch(lun -> Path.of(lun.path()).startsWith(Share.LUNS))) {
             // The restored files inherit the directory's No_COW attribute, which a file cannot get later.
-            new LunDirectory(exec, root, volume.pool(group.name())).create(call);
+            new LunDirectory(new Zfs(exec, List.of()), root, volume.pool(group.name())).create(call);
         }
         for (SiteCopies.Copy copy : copies) {
             source(copy.location())
