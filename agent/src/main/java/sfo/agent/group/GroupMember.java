@@ -24,7 +24,6 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import sfo.agent.failover.FailoverSaga.Told;
 import sfo.agent.failover.Retry;
-import sfo.agent.group.isolation.IsolationKeeper;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
@@ -137,10 +136,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                                 peer -> peer.fence().orElseThrow().agent())));
         // Load the progress now, because the first heartbeat may already confirm a claim.
         ProgressKeeper progress = new ProgressKeeper(group, around);
-        Consumer<Input> comesIn = input -> context.getSelf().tell(new In(input));
-        IsolationKeeper isolation =
-                new IsolationKeeper(group, around.settings(), around.boot(), around.runner(), comesIn);
-        this.memory = Memory.fresh(progress.load(), isolation.load(), System.nanoTime());
+        this.memory = Memory.fresh(progress.load(), System.nanoTime());
         this.sagas = new SagaChildren(context, around, context.messageAdapter(Told.class, SagaTold::new));
         this.effects = new EffectRunner(
                 me,
@@ -149,9 +145,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 sagas,
                 operators,
                 progress,
-                isolation,
                 () -> memory,
-                comesIn,
+                input -> context.getSelf().tell(new In(input)),
                 (input, delay) -> timers.startSingleTimer(input, new In(input), delay));
     }
 

@@ -87,7 +87,6 @@ final class Participant {
     final Replication replication;
     final HealthFaults faults;
     final Progress progress;
-    final Contact contact;
     private final Drills drills;
 
     /** The state in the journal. */
@@ -139,7 +138,6 @@ final class Participant {
         this.replication = new Replication(this);
         this.faults = new HealthFaults(this);
         this.progress = new Progress(this);
-        this.contact = new Contact(this);
         this.drills = new Drills(this);
         this.me = member("");
         if (world.spares) {
@@ -163,7 +161,7 @@ final class Participant {
     // --- state
 
     boolean isOpen() {
-        return node.power && host.isOpen() && passes() && !contact.paused;
+        return node.power && host.isOpen() && passes();
     }
 
     /**
@@ -184,15 +182,6 @@ final class Participant {
                 : world.now() >= passUntil
                         && !host.isOpen()
                         && sagas.values().stream().anyMatch(Saga::awaitsLeaseFilter);
-    }
-
-    void checkContact() {
-        contact.check(storing);
-    }
-
-    /** Whether the agent knows that its mirror is up to date. */
-    boolean isKnownToMirror() {
-        return memory.replicas().states().stream().anyMatch(mirror -> mirror.sync() == Sync.REPLICATING);
     }
 
     boolean isAdjusting() {
@@ -375,7 +364,6 @@ final class Participant {
         host.powerCut();
         copy.powerCut();
         faults.onStopped();
-        contact.powerCut();
         passUntil = 0;
         gated = false;
     }
@@ -434,7 +422,6 @@ final class Participant {
     void agentStarts() {
         hears.clear();
         drills.agentStarts();
-        contact.agentStarts();
         storing = false;
         unstored = List.of();
         inbox.clear();
@@ -444,7 +431,7 @@ final class Participant {
         replication.agentStarts();
         me = member(world.freshId() + ":");
         state = stored;
-        memory = Memory.fresh(progress.file, contact.file, node.nanos());
+        memory = Memory.fresh(progress.file, node.nanos());
         updateBackups();
         take(new Input.JournalRead());
         node.laterEvenIfFrozen(world.randomInt(1_000), this::tick);
@@ -489,7 +476,7 @@ final class Participant {
     private void pump() {
         while (node.answers() && !storing && !inbox.isEmpty()) {
             Input input = inbox.poll();
-            Moment now = Contact.isAnswer(input) ? moment(name + world.steps) : moment();
+            Moment now = moment();
             Decision decision = world.rules.member(me, state, memory, now, input);
             if (input instanceof Input.Assessed assessed) {
                 Advice.checkPrediction(
@@ -520,19 +507,12 @@ final class Participant {
     }
 
     private Moment moment() {
-        return moment(world.freshId());
-    }
-
-    private Moment moment(String id) {
-        return new Moment(node.wall(), node.nanos(), id, node.seen(), node.storable(), node.stopping);
+        return new Moment(node.wall(), node.nanos(), world.freshId(), node.seen(), node.storable(), node.stopping);
     }
 
     private void store(Decision decision) {
         storing = true;
         unstored = decision.events();
-        if (unstored.stream().anyMatch(GroupEvent.Overridden.class::isInstance)) {
-            contact.onOverride();
-        }
         checkTie(unstored);
         if (!world.rules.storesFirst()) {
             decision.effects().forEach(this::runEffect);
@@ -660,12 +640,6 @@ final class Participant {
                     .prove(
                             group.on(a.appliance()),
                             dossier -> take(new Input.Probed(a.appliance(), Verdict.DEAD.isOf(dossier), began)));
-        } else if (effect instanceof MemberEffect.ExpectContact a) {
-            contact.expect(a);
-        } else if (effect instanceof MemberEffect.ProbeContact a) {
-            contact.probe(a);
-        } else if (effect instanceof MemberEffect.SetIsolation a) {
-            contact.set(a);
         } else if (effect instanceof MemberEffect.OpenTargets a) {
             node.later(
                     10 + world.randomInt(300),
@@ -993,10 +967,6 @@ final class Participant {
             }
             if (takesOver && o.by().user().equals(AutomaticFailover.OPERATOR)) {
                 checkAutomatic(o);
-            }
-            if (memory.operation().map(Operation::request).orElse(null) instanceof OperatorRequest.Resume resume
-                    && resume.override().isPresent()) {
-                contact.onOverride();
             }
             if (o.kind() != SagaEvent.Kind.HAND_OVER) {
                 // A manual resume accepts the loss of whatever a silent peer has written.
