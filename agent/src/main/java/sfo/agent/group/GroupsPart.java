@@ -134,8 +134,11 @@ public final class GroupsPart implements Part {
         detour = opened;
         tiebreakers = new Tiebreakers(agent::settings, agent::helloClient);
         checksums = new ReplicaChecksums(agent.settings().appliance(), new ToPeers(agent, opened)::tell);
-        ReplicaRepairs blocks = new ReplicaRepairs(agent::settings, agent::helloClient, host().mirror());
+        ReplicaRepairs blocks = new ReplicaRepairs(agent::settings, agent::helloClient, () -> host().mirror());
         repairs = blocks;
+        if (agent.settings().witness()) {
+            return; // It has no volumes to repair.
+        }
         ReplicaComparer comparer =
                 ReplicaComparer.of(agent.settings().appliance(), host().mirror(), checksums(), blocks);
         RepairTimer timer =

@@ -21,7 +21,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.BlockRequest;
 
 /** Gives a volume's repairs access to another member's disk, and answers such requests. Its methods block. */
-public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> peers, Comparison mirror) {
+public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> peers, Supplier<Comparison> mirror) {
     /** Empty unless the volume has a managed block mirror, and a usable disk here. */
     public Optional<VolumeRepair> of(String group, Volume volume, String other) throws HostException {
         AtomicReference<String> answered = new AtomicReference<>("");
@@ -36,7 +36,8 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
                 return content(other, bytes, ask(other, new BlockRequest(group, volume.name(), at, bytes), answered));
             }
         };
-        return mirror.localCopy(group, volume)
+        return mirror.get()
+                .localCopy(group, volume)
                 .map(copy -> new VolumeRepair(settings.get().appliance(), copy, replica));
     }
 
@@ -82,7 +83,7 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
         return new PeerEndpoint<>(
                 BlockRequest.PATH,
                 BlockRequest.class,
-                (caller, request) -> answer(mirror, groups.apply(request.group()), caller, request));
+                (caller, request) -> answer(mirror.get(), groups.apply(request.group()), caller, request));
     }
 
     static byte[] answer(Comparison mirror, Optional<GroupDefinition> known, String caller, BlockRequest request) {

@@ -144,7 +144,7 @@ final class InProcessAgents implements AutoCloseable {
                 Map::of,
                 () -> CompletableFuture.completedFuture(null),
                 checksums(appliance),
-                new ReplicaRepairs(() -> settings(appliance), noHellos, host.mirror()),
+                new ReplicaRepairs(() -> settings(appliance), noHellos, host::mirror),
                 new Tiebreakers(() -> settings(appliance), noHellos));
         agents.put(appliance, kit(appliance).spawn(Groups.create(environment)));
     }
