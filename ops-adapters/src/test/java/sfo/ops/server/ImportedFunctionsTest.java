@@ -74,6 +74,8 @@ class ImportedFunctionsTest extends Sandbox {
                 Map.of(
                         "fopen mkdir mknod unlink write",
                         OWN_FILES,
+                        "fallocate",
+                        "only for LUNs with thin provisioning, which the agent does not turn on",
                         "ioctl syscall io_submit",
                         "only for kinds of backing store that the agent does not select"));
     }
