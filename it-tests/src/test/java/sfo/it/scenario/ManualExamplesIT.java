@@ -14,6 +14,7 @@ import sfo.testing.LongTest;
 class ManualExamplesIT extends Scenario {
     private static final String DURATION = "\\b\\d[\\d.]* ?m?s\\b";
     private static final String VERSION = "(?<=version )[^)]+";
+    private static final String SIMULATED_LINK = "\\(g1/tank/\\S+ with b\\)";
 
     @Test
     void commandsPrintWhatTheManualShows() {
@@ -43,7 +44,7 @@ class ManualExamplesIT extends Scenario {
     /** Masks what differs between runs. */
     private static List<String> comparableLines(String example) {
         return example.lines()
-                .map(line -> line.replaceAll(DURATION + "|" + VERSION, ""))
+                .map(line -> line.replaceAll(DURATION + "|" + VERSION + "|" + SIMULATED_LINK, ""))
                 .map(line -> line.strip().replaceAll(" +", " "))
                 .toList();
     }
