@@ -119,8 +119,8 @@ function formStage(open) {
 /** @param {Plan} plan */
 const failoverSummary = plan => [
   h('p', {}, 'This appliance takes over the volumes, the shares and the address. If a step fails, all steps are undone.'),
-  plan.unfenced && h('p.notice.warning.unfenced', {}, 'Confirm only if the other appliance is powered off or disconnected. No lease or fence device '
-    + 'stops it. If it still serves clients, both copies change (split brain), and the changes to one of them will be lost.'),
+  plan.unfenced && h('p.notice.warning.unfenced', {}, 'Without a fence device or a lease, the agent cannot prove that the other appliance is off. '
+    + 'Confirm only if it is powered off or disconnected. If it still serves clients, both copies change (split brain), and the changes to one of them will be lost.'),
   plan.reasons?.map(reason => h('p.notice.warning', {}, reason.text)),
 ];
 

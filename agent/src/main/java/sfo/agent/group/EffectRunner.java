@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.failover.StartPreflight;
+import sfo.agent.group.isolation.IsolationKeeper;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
@@ -95,6 +96,11 @@ final class EffectRunner {
             .on(
                     MemberEffect.ExpectHeartbeat.class,
                     (r, e) -> r.timer.accept(new Input.HeartbeatMissed(e.appliance()), Duration.ofMillis(e.millis())))
+            .on(
+                    MemberEffect.ExpectContact.class,
+                    (r, e) -> r.timer.accept(new Input.ContactOverdue(), Duration.ofMillis(e.millis())))
+            .on(MemberEffect.ProbeContact.class, (r, e) -> r.isolation.probe(e))
+            .on(MemberEffect.SetIsolation.class, (r, e) -> r.isolation.set(e))
             .on(MemberEffect.WakeIn.class, (r, e) -> r.timer.accept(new Input.Wake(), Duration.ofMillis(e.millis())))
             .on(MemberEffect.WatchShare.class, (r, e) -> r.share.watch(e.group()))
             .on(MemberEffect.TryToken.class, (r, e) -> r.share.attempt(e))
@@ -113,6 +119,7 @@ final class EffectRunner {
     private final Assessor assessor;
     private final HealthPoller health;
     private final ProgressKeeper progress;
+    private final IsolationKeeper isolation;
     private final ShareKeeper share;
 
     /** The newest lease renewal that is waiting to run. Renewals synchronize on this field to stay in order. */
@@ -130,6 +137,7 @@ final class EffectRunner {
             SagaChildren sagas,
             PendingRequests operators,
             ProgressKeeper progress,
+            IsolationKeeper isolation,
             Supplier<Memory> memory,
             Consumer<Input> comesIn,
             BiConsumer<Input, Duration> timer) {
@@ -140,6 +148,7 @@ final class EffectRunner {
         this.sagas = sagas;
         this.operators = operators;
         this.progress = progress;
+        this.isolation = isolation;
         this.memory = memory;
         this.comesIn = comesIn;
         this.assessor = new Assessor(around);

@@ -24,6 +24,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import sfo.agent.failover.FailoverSaga.Told;
 import sfo.agent.failover.Retry;
+import sfo.agent.group.isolation.IsolationKeeper;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
@@ -136,7 +137,10 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                                 peer -> peer.fence().orElseThrow().agent())));
         // Load the progress now, because the first heartbeat may already confirm a claim.
         ProgressKeeper progress = new ProgressKeeper(group, around);
-        this.memory = Memory.fresh(progress.load(), System.nanoTime());
+        Consumer<Input> comesIn = input -> context.getSelf().tell(new In(input));
+        IsolationKeeper isolation =
+                new IsolationKeeper(group, around.settings(), around.boot(), around.runner(), comesIn);
+        this.memory = Memory.fresh(progress.load(), isolation.load(), System.nanoTime());
         this.sagas = new SagaChildren(context, around, context.messageAdapter(Told.class, SagaTold::new));
         this.effects = new EffectRunner(
                 me,
@@ -145,8 +149,9 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 sagas,
                 operators,
                 progress,
+                isolation,
                 () -> memory,
-                input -> context.getSelf().tell(new In(input)),
+                comesIn,
                 (input, delay) -> timers.startSingleTimer(input, new In(input), delay));
     }
 

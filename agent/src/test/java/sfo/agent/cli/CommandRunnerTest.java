@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import sfo.agent.cli.command.Console;
 import sfo.agent.cli.command.Session;
+import sfo.agent.rules.member.core.Answers;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -37,6 +38,7 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Plan;
 
 @Timeout(20)
 class CommandRunnerTest {
@@ -346,7 +348,27 @@ class CommandRunnerTest {
         assertThat(person.questions)
                 .containsExactly("group [g1]: ", "group [g1]: ", "failover MAC (auto, or six octets) [auto]: ");
         assertThat(person.err.toString()).contains("\"g7\": expected one of g1");
-        assertThat(((Requests.Failover) agent.asked.get(0)).mac()).contains(new Mac("02:77:00:00:01:02"));
+        assertThat(((Requests.Failover) agent.asked.get(1)).mac()).contains(new Mac("02:77:00:00:01:02"));
+    }
+
+    @Test
+    void failoverAsksUnlessAFenceDeviceProvesThatThePeerIsOff() {
+        planFailover(Optional.empty());
+        FakeConsole person = FakeConsole.person("n");
+        assertThat(person.types(agent, "failover g1")).isEqualTo(3);
+        assertThat(person.questions).singleElement().asString().contains("cannot prove that a is off");
+        assertThat(agent.asked).noneMatch(Requests.Failover.class::isInstance);
+
+        assertThat(FakeConsole.person("y").types(agent, "failover g1")).isZero();
+        assertThat(FakeConsole.person().types(agent, "failover g1 -y")).isZero();
+        assertThat(script.types(agent, "failover g1")).isZero();
+        planFailover(Optional.of("fence_ipmilan"));
+        assertThat(FakeConsole.person().types(agent, "failover g1")).isZero();
+        assertThat(agent.asked).filteredOn(Requests.Failover.class::isInstance).hasSize(4);
+    }
+
+    private void planFailover(Optional<String> fence) {
+        agent.outcome = CompletableFuture.completedFuture(Answers.plan(new Plan("g1", "b", "a", List.of()), fence));
     }
 
     @Test

@@ -248,6 +248,7 @@ final class Group {
         world.later(80 + world.randomInt(80), this::clients);
         for (Node node : world.nodes) {
             Participant participant = on(node);
+            participant.checkContact();
             if (participant.isOpen()
                     && !node.frozen
                     && world.network.bothWays(Network.LAN, node.number, Network.PING_TARGET)) {

@@ -383,6 +383,7 @@ final class Host {
         participant.gated |= resource instanceof Resource.IsolationLease;
         if (resource instanceof Resource.GroupHost) {
             participant.gated = false; // A new namespace has no lease filter.
+            participant.contact.paused &= served;
         }
         if (resource instanceof Resource.OpenInterface) {
             world.log(participant.name + " OPENS" + participant.group.label());

@@ -91,6 +91,8 @@ final class InvariantsPage {
                 `sfo resolve` or `sfo resume`, or with a failover when no voter can tell that the peer is running. Nor is the loss of writes in the moment
                 between a replica's write error and the vote.
 
+                Every schedule checks that an appliance which loses all voters and ping targets pauses before a mirror could continue
+                alone, that no other appliance pauses, and that it continues once it has contact, unless it reaches a successor.
                 Every schedule also checks that a change of the definition survives, unless its command warned or a journal was lost.
 
                 | Invariant | Meaning | Schedules | Violations |

@@ -26,6 +26,7 @@ import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.change.ChangeState;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Isolation;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
@@ -174,6 +175,11 @@ enum Mutation {
     }),
     /** Assumes that a primary died when it was last heard. */
     TAKE_SILENCE_FOR_DEATH(new Rules() {
+        @Override
+        boolean pauses() {
+            return false;
+        }
+
         @Override
         List<Reason> readiness(ReadinessRules.Input in) {
             return super.readiness(new ReadinessRules.Input(
@@ -416,6 +422,11 @@ enum Mutation {
     /** Votes for any claim that it already knows, even while a lease that it confirmed may still be running. */
     VOTE_FOR_WHAT_IS_HEARD_OF(new Rules() {
         @Override
+        boolean pauses() {
+            return false;
+        }
+
+        @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
             Claim known = after(state, d.events()).claim();
@@ -646,6 +657,11 @@ enum Mutation {
     /** Opens a replica with diverged writes although no operator agreed to discard them. */
     OVERWRITE_DIVERGED_WRITES(new Rules() {
         @Override
+        boolean pauses() {
+            return false;
+        }
+
+        @Override
         ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
             MirrorInput forced =
                     input instanceof MirrorInput.Received in && in.message() instanceof MirrorMessage.OpenTarget m
@@ -744,7 +760,12 @@ enum Mutation {
     OVERLOOK_A_MISSING_COPY(World.FIRST_WITH_PROGRESS, ProgressDefects.overlookingAMissingCopy()),
 
     /** Counts every attempt at the tie-breaker as a win. */
-    ALWAYS_WIN_THE_TIEBREAKER(World.FIRST_WITH_TIEBREAKER, VoteDefects.alwaysWinning());
+    ALWAYS_WIN_THE_TIEBREAKER(World.FIRST_WITH_TIEBREAKER, VoteDefects.alwaysWinning()),
+
+    /** An appliance that is cut off keeps acknowledging. */
+    SERVE_WHILE_CUT_OFF(Contact.misreading(Isolation.WATCHED, new Input.ContactProbed(true, true, false))),
+    /** The loss of the peer alone pauses the group. */
+    PAUSE_WITHOUT_THE_PEER(Contact.misreading(Isolation.WATCHED, new Input.ContactProbed(false, false, false)));
 
     @SuppressWarnings("ImmutableEnumChecker") // The rules have no state.
     final Rules rules;
@@ -858,6 +879,7 @@ enum Mutation {
                 m.vote(),
                 lease,
                 m.extensions(),
+                m.isolation(),
                 m.tiebreaker(),
                 m.health(),
                 m.election(),

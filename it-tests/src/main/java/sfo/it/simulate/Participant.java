@@ -87,6 +87,7 @@ final class Participant {
     final Replication replication;
     final HealthFaults faults;
     final Progress progress;
+    final Contact contact;
     private final Drills drills;
 
     /** The state in the journal. */
@@ -138,6 +139,7 @@ final class Participant {
         this.replication = new Replication(this);
         this.faults = new HealthFaults(this);
         this.progress = new Progress(this);
+        this.contact = new Contact(this);
         this.drills = new Drills(this);
         this.me = member("");
         if (world.spares) {
@@ -161,7 +163,7 @@ final class Participant {
     // --- state
 
     boolean isOpen() {
-        return node.power && host.isOpen() && passes();
+        return node.power && host.isOpen() && passes() && !contact.paused;
     }
 
     /**
@@ -182,6 +184,15 @@ final class Participant {
                 : world.now() >= passUntil
                         && !host.isOpen()
                         && sagas.values().stream().anyMatch(Saga::awaitsLeaseFilter);
+    }
+
+    void checkContact() {
+        contact.check(storing);
+    }
+
+    /** Whether the agent knows that its mirror is up to date. */
+    boolean isKnownToMirror() {
+        return memory.replicas().states().stream().anyMatch(mirror -> mirror.sync() == Sync.REPLICATING);
     }
 
     boolean isAdjusting() {
@@ -364,6 +375,7 @@ final class Participant {
         host.powerCut();
         copy.powerCut();
         faults.onStopped();
+        contact.powerCut();
         passUntil = 0;
         gated = false;
     }
@@ -422,6 +434,7 @@ final class Participant {
     void agentStarts() {
         hears.clear();
         drills.agentStarts();
+        contact.agentStarts();
         storing = false;
         unstored = List.of();
         inbox.clear();
@@ -431,7 +444,7 @@ final class Participant {
         replication.agentStarts();
         me = member(world.freshId() + ":");
         state = stored;
-        memory = Memory.fresh(progress.file, node.nanos());
+        memory = Memory.fresh(progress.file, contact.file, node.nanos());
         updateBackups();
         take(new Input.JournalRead());
         node.laterEvenIfFrozen(world.randomInt(1_000), this::tick);
@@ -476,7 +489,7 @@ final class Participant {
     private void pump() {
         while (node.answers() && !storing && !inbox.isEmpty()) {
             Input input = inbox.poll();
-            Moment now = moment();
+            Moment now = Contact.isAnswer(input) ? moment(name + world.steps) : moment();
             Decision decision = world.rules.member(me, state, memory, now, input);
             if (input instanceof Input.Assessed assessed) {
                 Advice.checkPrediction(
@@ -507,12 +520,19 @@ final class Participant {
     }
 
     private Moment moment() {
-        return new Moment(node.wall(), node.nanos(), world.freshId(), node.seen(), node.storable(), node.stopping);
+        return moment(world.freshId());
+    }
+
+    private Moment moment(String id) {
+        return new Moment(node.wall(), node.nanos(), id, node.seen(), node.storable(), node.stopping);
     }
 
     private void store(Decision decision) {
         storing = true;
         unstored = decision.events();
+        if (unstored.stream().anyMatch(GroupEvent.Overridden.class::isInstance)) {
+            contact.onOverride();
+        }
         checkTie(unstored);
         if (!world.rules.storesFirst()) {
             decision.effects().forEach(this::runEffect);
@@ -640,6 +660,12 @@ final class Participant {
                     .prove(
                             group.on(a.appliance()),
                             dossier -> take(new Input.Probed(a.appliance(), Verdict.DEAD.isOf(dossier), began)));
+        } else if (effect instanceof MemberEffect.ExpectContact a) {
+            contact.expect(a);
+        } else if (effect instanceof MemberEffect.ProbeContact a) {
+            contact.probe(a);
+        } else if (effect instanceof MemberEffect.SetIsolation a) {
+            contact.set(a);
         } else if (effect instanceof MemberEffect.OpenTargets a) {
             node.later(
                     10 + world.randomInt(300),
@@ -967,6 +993,10 @@ final class Participant {
             }
             if (takesOver && o.by().user().equals(AutomaticFailover.OPERATOR)) {
                 checkAutomatic(o);
+            }
+            if (memory.operation().map(Operation::request).orElse(null) instanceof OperatorRequest.Resume resume
+                    && resume.override().isPresent()) {
+                contact.onOverride();
             }
             if (o.kind() != SagaEvent.Kind.HAND_OVER) {
                 // A manual resume accepts the loss of whatever a silent peer has written.

@@ -85,6 +85,11 @@ class Rules {
         return true;
     }
 
+    /** Whether an appliance that is cut off pauses. That would hide some defects, which are therefore tried without it. */
+    boolean pauses() {
+        return true;
+    }
+
     /** Whether a decision's events are stored before its effects run. */
     boolean storesFirst() {
         return true;

@@ -48,6 +48,18 @@ public final class Switch implements Network, Shell {
     public void isolate(Node node) {
         block(node, ports(node), ANY);
     }
+    /** The ping targets are the bridges themselves. They still answer ARP, as a switch with proxy ARP would. */
+    public void hidePingTargets(Node node) {
+        add(
+                node,
+                "chain input { type filter hook input priority 0; %s ether type ip drop; }%n"
+                        .formatted(matching("iifname", ports(node))));
+    }
+
+    public void showPingTargets(Node node) {
+        output("nft", "flush chain bridge cut_%s input".formatted(node));
+    }
+
     /** Drops frames in both directions between two lists of ports, until the appliance is healed. */
     public void block(Node node, String ports, String others) {
         add(node, dropping(ports, others) + dropping(others, ports));

@@ -1,8 +1,10 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.testing.Invariants.holdsFor;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +23,7 @@ import sfo.testing.LongTest;
 
 /**
  * Partial partitions of real networks. A failover is refused while any channel responds, and one appliance serves after the
- * repair. The faults affect b, and never the client's path.
+ * repair. The faults never affect the client's path.
  */
 @Tag("I1")
 @HostTest
@@ -108,6 +110,45 @@ class PartitionsIT extends Scenario {
             assertThat(refusedFailover().text()).contains("cannot fail over");
         }
         healAndVerify();
+    }
+
+    @Test
+    @Tag("I5")
+    void aPauseOutlastsTheAgentAndEndsWithAPingTargetOrAnOverride() {
+        long began = System.nanoTime();
+        lan().hidePingTargets(a);
+        holdsFor(
+                Duration.ofSeconds(4),
+                "the peer is enough",
+                () -> a.sfo.status().waiting().isEmpty());
+        lan().partition(a, b);
+        awaitPause();
+        a.killAgent();
+        assertWritesWait();
+        a.start();
+        awaitPause();
+        assertWritesWait();
+
+        lan().showPingTargets(a);
+        writer.awaitWrites(10);
+        assertThat(a.sfo.status().waiting()).isEmpty();
+
+        lan().hidePingTargets(a);
+        awaitPause();
+        a.sfo.must("resume demo --override", "b is off");
+        writer.awaitWrites(10);
+        assertThat(writer.errors(began)).isEmpty();
+        a.sfo.must("resolve demo");
+        healAndVerify();
+    }
+
+    private void awaitPause() {
+        a.sfo.await("a has paused", status -> status.waiting().contains("sfo resume demo --override"));
+    }
+
+    private void assertWritesWait() {
+        int acknowledged = writer.count();
+        holdsFor(Duration.ofSeconds(3), "no write is acknowledged", () -> writer.count() == acknowledged);
     }
 
     @ParameterizedTest

@@ -23,6 +23,7 @@ import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.change.ChangeState;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Isolation;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.Stage;
@@ -63,6 +64,7 @@ class StateDiagramsTest {
         LIVENESS("", PeerState.class),
         ELECTION("", ElectionState.class),
         LEASE("NONE", LeaseState.class),
+        ISOLATION("UNWATCHED", Isolation.class),
         FAILOVER(IDLE, FailoverState.class),
         RESUME(IDLE, ResumeState.class),
         HANDOVER(IDLE, PreparationState.class, GiverState.class),
@@ -170,6 +172,7 @@ class StateDiagramsTest {
                     .forEach(peer -> note(
                             Machine.LIVENESS, me, peer, liveness.state(peer).name()));
             note(Machine.LEASE, me, "", lease.state().name());
+            note(Machine.ISOLATION, me, "", memory.isolation().state().name());
             note(Machine.ELECTION, me, "", election.state().name());
             note(Machine.FAILOVER, me, "", stage(context, FailoverState.class));
             note(Machine.RESUME, me, "", stage(context, ResumeState.class));

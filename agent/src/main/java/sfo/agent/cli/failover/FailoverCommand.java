@@ -35,7 +35,8 @@ import sfo.protocol.model.Names;
         footer = {
             "",
             "Possible data loss requires --accept-loss. A failure that cannot be confirmed requires --override."
-                    + " On a terminal, --override and --fence ask for confirmation unless -y is given.",
+                    + " On a terminal, the command asks for confirmation unless -y is given: with --override, with --fence,"
+                    + " and if neither a fence device nor a lease stops the other appliance.",
             "",
             "Examples:",
             "  sfo failover g1",
@@ -182,6 +183,9 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
                 && !session().confirmed("The active appliance of " + name + " will be powered off. Continue?", yes)) {
             return Session.unchanged();
         }
+        if (override == null && !fence && !dryRun && !yes && session().console.canAsk() && !confirmsUnfenced(name)) {
+            return Session.unchanged();
+        }
         Requests.Failover request = new Requests.Failover(
                 name,
                 Optional.ofNullable(from),
@@ -196,6 +200,27 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
         Answer answer =
                 follow("failover", name, news -> operations().failovers().failover(request, operator(), news));
         return json ? answer : withoutRepeatedReasons(answer);
+    }
+
+    /** Asks if only the operator can know that the active appliance is off. A request without a plan is refused anyway. */
+    private boolean confirmsUnfenced(String name) {
+        if (definition(name).filter(known -> known.lease().isEmpty()).isEmpty()
+                || !(session()
+                                .await(operations().failovers().plan(name, false))
+                                .body()
+                                .orElse("")
+                        instanceof Views.PlanView view)
+                || view.fence().isPresent()) {
+            return true;
+        }
+        String other = view.plan().from();
+        return session()
+                .confirmed(
+                        "Without a fence device or a lease, the agent cannot prove that " + other + " is off. If "
+                                + other
+                                + " still serves clients, its new writes will be lost. Is " + other
+                                + " powered off, or disconnected from its clients?",
+                        false);
     }
 
     /**

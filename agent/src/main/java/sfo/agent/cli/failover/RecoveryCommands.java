@@ -156,7 +156,7 @@ final class RecoveryCommands {
                 names = "--override",
                 paramLabel = "TEXT",
                 description =
-                        "Serve without a majority of the voters: release held writes, and renew the lease alone until a majority is back."
+                        "Serve without a majority of the voters: end the pause of an appliance that is cut off, release held writes, and renew the lease alone until a majority is back."
                                 + " TEXT is recorded and shown until you run sfo resolve. " + Overrides.CONDITIONS)
         @Nullable
         String override;

@@ -5,6 +5,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import sfo.agent.rules.readiness.Finding;
+import sfo.agent.rules.readiness.Verdict;
 import sfo.protocol.control.Views;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
@@ -79,7 +81,9 @@ public final class OperationTables {
     static String dossier(Views.DossierView dossier, int width) {
         Table table = new Table("  ").row("CHANNEL", "FINDING", "EVIDENCE");
         dossier.evidence().forEach(e -> table.row(e.channel(), findingLabel(e.finding()), e.detail()));
-        return "Liveness report for " + dossier.appliance() + ": " + dossier.verdict() + "\n" + table.text(width);
+        boolean presumed = Verdict.DEAD.isOf(dossier) && !Finding.OFF.isIn(dossier.evidence());
+        return "Liveness report for " + dossier.appliance() + ": " + dossier.verdict() + (presumed ? " or cut off" : "")
+                + "\n" + table.text(width);
     }
 
     /** Renders the text below the live steps: the liveness report if no step ran, and the unresolved items. */

@@ -90,6 +90,7 @@ final class Heartbeats {
             m.lease.onReleased(from);
         }
         m.lease.renew();
+        m.isolation.onHeartbeat();
         m.tiebreaker.onHeartbeat(beat, m.giver.isGiving());
         m.change.onHeartbeat(beat);
         m.replicas.stopAnnounced();

@@ -22,6 +22,7 @@ import sfo.agent.rules.member.handover.HandoverGiver;
 import sfo.agent.rules.member.handover.HandoverPreparation;
 import sfo.agent.rules.member.handover.HandoverReceiver;
 import sfo.agent.rules.member.health.HealthMachine;
+import sfo.agent.rules.member.isolation.IsolationMachine;
 import sfo.agent.rules.member.lease.Extensions;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
@@ -46,6 +47,7 @@ final class Machines {
     final ReplicaVote vote;
     final Extensions extensions;
     final LeaseMachine lease;
+    final IsolationMachine isolation;
     final TiebreakerMachine tiebreaker;
     final HealthMachine health;
     final Claims claims;
@@ -79,13 +81,24 @@ final class Machines {
         vote = new ReplicaVote(context, memory.vote(), liveness, replicas);
         extensions = new Extensions(context, memory.extensions(), liveness);
         lease = new LeaseMachine(context, memory.lease(), liveness, extensions);
+        isolation = new IsolationMachine(context, memory.isolation(), liveness, replicas);
         tiebreaker = new TiebreakerMachine(context, memory.tiebreaker(), liveness, vote, lease);
         health = new HealthMachine(context, memory.health(), liveness, replicas, progress);
         claims = new Claims(context, liveness, vote, lease);
         election = new ElectionMachine(context, memory.election(), liveness, lease, claims);
         sagas = new Sagas(context, liveness);
         resume = new ResumeMachine(
-                context, memory.resume(), replicas, vote, lease, tiebreaker, health, claims, election, sagas);
+                context,
+                memory.resume(),
+                replicas,
+                vote,
+                lease,
+                isolation,
+                tiebreaker,
+                health,
+                claims,
+                election,
+                sagas);
         replication = new ChangeReplication(context, liveness);
         definitions = new DefinitionReceiver(context, lease, claims, election, sagas, replication);
         standby = new StandbyChange(context, liveness, replicas, replication);
@@ -100,7 +113,7 @@ final class Machines {
         automatic = new AutomaticFailover(context, liveness, replicas, progress, lease, tiebreaker, resume);
         failover = new FailoverMachine(
                 context, liveness, lease, tiebreaker, claims, election, sagas, preflight, automatic);
-        escalation = new Escalation(context, health, vote, lease, preparation, automatic);
+        escalation = new Escalation(context, health, vote, lease, isolation, preparation, automatic);
         forwarding = new Forwarding(context, liveness);
         stop = new OrderlyStop(context, liveness, replicas, vote, lease, health);
     }
@@ -114,6 +127,7 @@ final class Machines {
                 vote.memory(),
                 lease.memory(),
                 extensions.memory(),
+                isolation.memory(),
                 tiebreaker.memory(),
                 health.memory(),
                 election.memory(),

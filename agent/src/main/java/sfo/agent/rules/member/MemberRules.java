@@ -51,6 +51,9 @@ public final class MemberRules {
             .on(Input.Connected.class, (m, in) -> m.liveness.onConnections(in.connections()))
             .on(Input.HeartbeatMissed.class, (m, in) -> m.liveness.probe(in.appliance()))
             .on(Input.Probed.class, (m, in) -> m.liveness.onProbed(in, m.replicas.isProofUsable(in.at())))
+            .on(Input.ContactOverdue.class, (m, in) -> m.isolation.onOverdue())
+            .on(Input.ContactProbed.class, (m, in) -> m.isolation.onProbed(in))
+            .on(Input.IsolationSet.class, (m, in) -> m.isolation.onSet(in))
             .on(Input.Assessed.class, OperatorRequests::onAssessed)
             .on(Input.Fenced.class, MemberRules::onFenced)
             .on(Input.PeerClaims.class, (m, in) -> m.resume.onPeerClaims(in))
@@ -103,6 +106,7 @@ public final class MemberRules {
     public static Decision on(Member me, GroupState journal, Memory memory, Moment now, Input input) {
         Machines m = new Machines(me, journal, memory, now, SIGNALS);
         INPUTS.accept(m, input);
+        m.isolation.poll();
         m.progress.poll();
         m.vote.poll();
         m.tiebreaker.poll(m.giver.isGiving());
@@ -146,6 +150,7 @@ public final class MemberRules {
 
     private static void onTick(Machines m) {
         Heartbeats.onTick(m);
+        m.isolation.onTick();
         m.tiebreaker.watch();
         m.giver.onTick();
         m.receiver.onTick();

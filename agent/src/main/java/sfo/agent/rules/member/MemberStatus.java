@@ -44,7 +44,10 @@ public final class MemberStatus {
                 List.copyOf(heartbeats.keySet()),
                 machines.health.brokenResources(),
                 saga,
-                waitsFor(me, journal, memory, now.nanos()),
+                machines.isolation
+                        .describe()
+                        .filter(any -> journal.conflict().isEmpty())
+                        .orElseGet(() -> waitsFor(me, journal, memory, now.nanos())),
                 heartbeats.values().stream().collect(Collectors.toMap(Beat::from, Beat::mirrors)),
                 Stream.of(
                                 automaticFailover(me, journal, memory).stream(),
@@ -62,7 +65,7 @@ public final class MemberStatus {
                         .toList());
     }
 
-    /** What the member waits for; empty if nothing. */
+    /** What the member waits for, apart from contact; empty if nothing. */
     public static String waitsFor(Member me, GroupState journal, Memory memory, long nanos) {
         if (journal.conflict().isPresent()) {
             boolean member = journal.definition().orElseThrow().members().contains(me.self());

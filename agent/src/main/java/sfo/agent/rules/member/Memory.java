@@ -1,11 +1,13 @@
 package sfo.agent.rules.member;
 
 import java.util.Optional;
+import sfo.agent.rules.member.core.Isolation;
 import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.election.ElectionMemory;
 import sfo.agent.rules.member.handover.GiverMemory;
 import sfo.agent.rules.member.handover.ReceiverMemory;
 import sfo.agent.rules.member.health.HealthMemory;
+import sfo.agent.rules.member.isolation.IsolationMemory;
 import sfo.agent.rules.member.lease.ExtensionMemory;
 import sfo.agent.rules.member.lease.LeaseMemory;
 import sfo.agent.rules.member.liveness.LivenessMemory;
@@ -28,6 +30,7 @@ public record Memory(
         VoteMemory vote,
         LeaseMemory lease,
         ExtensionMemory extensions,
+        IsolationMemory isolation,
         TiebreakerMemory tiebreaker,
         HealthMemory health,
         ElectionMemory election,
@@ -38,10 +41,10 @@ public record Memory(
         Optional<Operation> operation) {
     /** The state of an agent that has just started. */
     public static Memory fresh(long nanos) {
-        return fresh(StoredProgress.NONE, nanos);
+        return fresh(StoredProgress.NONE, Optional.empty(), nanos);
     }
 
-    public static Memory fresh(StoredProgress progress, long nanos) {
+    public static Memory fresh(StoredProgress progress, Optional<Isolation> isolation, long nanos) {
         return new Memory(
                 LivenessMemory.EMPTY,
                 ReplicaMemory.fresh(nanos),
@@ -49,6 +52,7 @@ public record Memory(
                 VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),
                 ExtensionMemory.EMPTY,
+                IsolationMemory.fresh(isolation, nanos),
                 TiebreakerMemory.fresh(nanos),
                 HealthMemory.fresh(nanos),
                 ElectionMemory.EMPTY,

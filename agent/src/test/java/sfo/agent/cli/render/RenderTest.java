@@ -94,7 +94,7 @@ class RenderTest {
     @Test
     void rendersEvidence() {
         assertThat(OperationTables.dossier(dossier(), 80)).isEqualTo("""
-                Liveness report for a: DEAD
+                Liveness report for a: DEAD or cut off
                   CHANNEL   FINDING       EVIDENCE
                   hello     no response   3 probes in 300 ms, gateway answered
                   arp eth1  inconclusive  no carrier
@@ -136,7 +136,7 @@ class RenderTest {
                     by root (sudo by ann): power supply of a
 
                 failover of g1, generation 4, saga-g1-4
-                Liveness report for a: DEAD
+                Liveness report for a: DEAD or cut off
                   CHANNEL   FINDING       EVIDENCE
                   hello     no response   3 probes in 300 ms, gateway answered
                   arp eth1  inconclusive  no carrier

@@ -78,6 +78,7 @@ public final class OneMember {
                 fresh.vote(),
                 fresh.lease(),
                 fresh.extensions(),
+                fresh.isolation(),
                 fresh.tiebreaker(),
                 fresh.health(),
                 fresh.election(),
@@ -313,7 +314,8 @@ public final class OneMember {
     }
 
     public String waitsFor() {
-        return MemberStatus.waitsFor(me, state, memory, millis * 1_000_000);
+        Moment now = new Moment(wall(), millis * 1_000_000, "id", Map.of(), true);
+        return MemberStatus.known(me, state, memory, now, Optional.empty()).waiting();
     }
 
     // --- requests, sagas, peers

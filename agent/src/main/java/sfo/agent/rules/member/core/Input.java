@@ -71,6 +71,20 @@ public sealed interface Input {
     /** Answers {@link MemberEffect.Probe}; {@code at} is when the probe began. */
     record Probed(String appliance, boolean dead, Instant at) implements Input {}
 
+    /** Sent when the timer set by {@link MemberEffect.ExpectContact} expires. */
+    record ContactOverdue() implements Input {}
+
+    /**
+     * Answers {@link MemberEffect.ProbeContact} with what has responded. A probe that failed found nothing.
+     *
+     * @param voter whether the host of another voter responded, with or without an agent
+     * @param failoverAddress whether another host answers on one of the group's addresses
+     */
+    record ContactProbed(boolean pingTarget, boolean voter, boolean failoverAddress) implements Input {}
+
+    /** Answers {@link MemberEffect.SetIsolation}; {@code error} is empty if the state is in effect. */
+    record IsolationSet(Isolation state, String error) implements Input {}
+
     /** The local mirror states have changed. */
     record Mirrors(List<MirrorState> states) implements Input {}
 

@@ -63,6 +63,23 @@ public sealed interface MemberEffect {
     /** Probes an appliance on every channel; {@link Input.Probed} answers. */
     record Probe(GroupDefinition group, String appliance) implements MemberEffect {}
 
+    /** Restarts the active appliance's timer; {@link Input.ContactOverdue} follows when it expires. */
+    record ExpectContact(long millis) implements MemberEffect {}
+
+    /**
+     * Probes the ping targets and the other voters' hosts, unless such a probe is running; {@link Input.ContactProbed}
+     * answers.
+     *
+     * @param failoverAddresses whether to probe those too, which only a paused appliance does not answer itself
+     */
+    record ProbeContact(GroupDefinition group, boolean failoverAddresses) implements MemberEffect {}
+
+    /**
+     * Keeps the state for the next agent, and pauses or continues the failover interfaces; {@link Input.IsolationSet}
+     * answers.
+     */
+    record SetIsolation(GroupDefinition group, Isolation state) implements MemberEffect {}
+
     /** Prepares cleanly stopped volumes to receive mirrored writes; {@link Input.TargetsOpened} answers. */
     record OpenTargets(Claim offer, List<Volume> volumes) implements MemberEffect {}
 

@@ -13,6 +13,7 @@ import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.failover.AutomaticFailover;
 import sfo.agent.rules.member.handover.HandoverPreparation;
 import sfo.agent.rules.member.health.HealthMachine;
+import sfo.agent.rules.member.isolation.IsolationMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.lease.LeaseState;
 import sfo.agent.rules.member.replication.ReplicaVote;
@@ -30,6 +31,7 @@ public final class Escalation {
     private final HealthMachine health;
     private final ReplicaVote vote;
     private final LeaseMachine lease;
+    private final IsolationMachine isolation;
     private final HandoverPreparation preparation;
     private final AutomaticFailover automatic;
 
@@ -38,12 +40,14 @@ public final class Escalation {
             HealthMachine health,
             ReplicaVote vote,
             LeaseMachine lease,
+            IsolationMachine isolation,
             HandoverPreparation preparation,
             AutomaticFailover automatic) {
         this.context = context;
         this.health = health;
         this.vote = vote;
         this.lease = lease;
+        this.isolation = isolation;
         this.preparation = preparation;
         this.automatic = automatic;
     }
@@ -147,6 +151,9 @@ public final class Escalation {
         if (lease.state() == LeaseState.EXPIRED) {
             found.add(Fault.Kind.OTHER.fails("lease", "the lease has expired"));
         }
+        if (isolation.isPaused()) {
+            found.add(Fault.Kind.OTHER.fails("contact", "clients wait: " + isolation.cause()));
+        }
         if (vote.isHolding()) {
             found.add(Fault.Kind.OTHER.hangs("writes", "writes are held for the replica vote"));
         }
@@ -202,6 +209,9 @@ public final class Escalation {
     }
 
     private Advice resume(String purpose) {
+        if (isolation.isPaused()) {
+            return new Advice(purpose + ": " + isolation.remedy(), "");
+        }
         if (vote.lacksMajority() && !health.mustNotResume()) {
             return new Advice(purpose + ": " + VoteRules.withoutMajority(context.group()), "");
         }

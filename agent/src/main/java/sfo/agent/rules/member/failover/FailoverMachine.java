@@ -148,7 +148,7 @@ public final class FailoverMachine {
     public void begin() {
         String from = options().from().orElseGet(preflight::failed);
         preflight.refusal(options(), from).ifPresentOrElse(operation::finish, () -> {
-            operation.showRunning("prove", "Verify that " + from + " is down and run pre-flight checks", "");
+            operation.showRunning("prove", "Probe " + from + " and run pre-flight checks", "");
             operation.enter(new FailoverState.Assessing());
             assess(from, List.of());
         });
@@ -261,7 +261,9 @@ public final class FailoverMachine {
         String title = overridden.isEmpty()
                 ? (byLease
                                 ? "The lease of " + from + " has expired; backup"
-                                : mustFence(from) ? "Backup" : from + " is down; backup")
+                                : mustFence(from)
+                                        ? "Backup"
+                                        : from + (isPoweredOff() ? " is off" : " does not respond") + "; backup")
                         + " and replicas are valid"
                 : "Overridden by the operator: " + overridden;
         operation.showEnded("prove", title, true, operation.elapsedMillis(), "");

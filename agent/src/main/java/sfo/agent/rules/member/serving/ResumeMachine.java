@@ -21,6 +21,7 @@ import sfo.agent.rules.member.core.Stage;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.health.HealthMachine;
+import sfo.agent.rules.member.isolation.IsolationMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.replication.ReplicaVote;
@@ -62,6 +63,7 @@ public final class ResumeMachine {
     private final LocalReplicas replicas;
     private final ReplicaVote vote;
     private final LeaseMachine lease;
+    private final IsolationMachine isolation;
     private final TiebreakerMachine tiebreaker;
     private final HealthMachine health;
     private final Claims claims;
@@ -75,6 +77,7 @@ public final class ResumeMachine {
             LocalReplicas replicas,
             ReplicaVote vote,
             LeaseMachine lease,
+            IsolationMachine isolation,
             TiebreakerMachine tiebreaker,
             HealthMachine health,
             Claims claims,
@@ -86,6 +89,7 @@ public final class ResumeMachine {
         this.replicas = replicas;
         this.vote = vote;
         this.lease = lease;
+        this.isolation = isolation;
         this.tiebreaker = tiebreaker;
         this.health = health;
         this.claims = claims;
@@ -124,6 +128,7 @@ public final class ResumeMachine {
         return context.isActive()
                 && (vote.isHolding()
                         || lease.isBlocking()
+                        || isolation.isPaused()
                         || (request.override().isPresent()
                                 && lease.lacksMajoritySince(context.now().nanos() - Timings.SILENT.toNanos())));
     }
@@ -295,6 +300,7 @@ public final class ResumeMachine {
                 // It also outranks any claim that the journal has lost.
                 claims.store(claims.next(), why);
             }
+            request.override().ifPresent(any -> isolation.stopWatching());
             sagas.skip(request.skip());
             memory = memory.withGoingBack(!health.outdatedVolumes().isEmpty());
             operation.run(resume(request.by()));
@@ -326,8 +332,10 @@ public final class ResumeMachine {
                 vote.override(why);
             }
             lease.override(why);
+            isolation.override(why);
         });
         boolean paused = vote.isHolding()
+                || isolation.isPaused()
                 || lease.isBlocking()
                 || lease.lacksMajoritySince(operation.get().startedAt());
         // After an override, probe faults alone cause no restart, because the pause itself may have caused them.
@@ -339,7 +347,7 @@ public final class ResumeMachine {
                         || !request.skip().isEmpty())) {
             restart(request);
         } else if (!paused) {
-            operation.finish(Answer.done("the clients of group " + context.group() + " no longer wait for the voters"));
+            operation.finish(Answer.done("the clients of group " + context.group() + " no longer wait"));
         } else if (override.isEmpty() && operation.hasWaited(CurrentOperation.PEER_TIMEOUT)) {
             operation.refuse(
                     "cannot resume " + context.group() + " without a majority of the voters. No changes were made.",
@@ -364,6 +372,9 @@ public final class ResumeMachine {
             return ReasonCode.HELD_ELSEWHERE.blocks(
                     "another appliance has a conflicting claim",
                     "on the appliance that should be active, run: sfo resolve " + context.group());
+        }
+        if (isolation.isPaused()) {
+            return ReasonCode.NO_MAJORITY.blocks(isolation.cause(), isolation.remedy());
         }
         return vote.isHolding()
                 ? VoteRules.held(context.group())

@@ -11,7 +11,7 @@ public sealed interface ResumeState extends Stage {
     /** A majority must record that the replicas are outdated, because a resume opens the volumes without them. */
     record AwaitingVote() implements ResumeState {}
 
-    /** The resources are running, but clients wait for the lease or for held writes. */
+    /** The resources are running, but clients wait for the lease, for held writes or for contact. */
     record Unpausing() implements ResumeState {}
 
     /**

@@ -287,8 +287,8 @@ class FailoverMachineTest {
         OneMember b = b().wants(OneMember.failover());
         assertThat(b.events()).isEmpty();
         assertThat(b.shown())
-                .containsExactly(new Progress(
-                        "failover", "prove", "Verify that a is down and run pre-flight checks", "running", 0, ""));
+                .containsExactly(
+                        new Progress("failover", "prove", "Probe a and run pre-flight checks", "running", 0, ""));
         assertThat(b.effects(MemberEffect.Assess.class))
                 .containsExactly(new MemberEffect.Assess(
                         "w", OneMember.failover(), GROUP, "a", List.of(), Optional.empty(), false, true, List.of()));

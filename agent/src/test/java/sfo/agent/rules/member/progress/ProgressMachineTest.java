@@ -57,7 +57,7 @@ class ProgressMachineTest {
     }
 
     private static void boot(OneMember member, StoredProgress stored) {
-        member.booted("next").memory = Memory.fresh(stored, member.millis * 1_000_000);
+        member.booted("next").memory = Memory.fresh(stored, Optional.empty(), member.millis * 1_000_000);
         member.on(new Input.JournalRead());
     }
 

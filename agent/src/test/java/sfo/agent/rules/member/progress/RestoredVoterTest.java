@@ -79,7 +79,7 @@ class RestoredVoterTest {
     }
 
     private void bootWitness(StoredProgress file) {
-        w.booted("next").memory = Memory.fresh(file, w.millis * 1_000_000);
+        w.booted("next").memory = Memory.fresh(file, Optional.empty(), w.millis * 1_000_000);
         w.on(new Input.JournalRead());
     }
 
