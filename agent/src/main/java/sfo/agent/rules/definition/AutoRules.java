@@ -128,7 +128,9 @@ public final class AutoRules {
                 .filter(time -> !Expiry.isAhead(time, at))
                 .max(Comparator.naturalOrder())
                 .orElse(Instant.MIN);
-        return service.snapshotAt(last.isBefore(at) ? at : last.plusMillis(1));
+        // A name has milliseconds, so a later time within the same millisecond would repeat it.
+        Instant earliest = last.plusMillis(1);
+        return service.snapshotAt(at.isBefore(earliest) ? earliest : at);
     }
 
     /**

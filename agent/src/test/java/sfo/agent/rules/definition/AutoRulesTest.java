@@ -240,6 +240,8 @@ class AutoRulesTest {
         assertThat(first).isEqualTo("s-2026-05-04T120000.000Z");
         String second = AutoRules.snapshot(service, List.of(first), NOON.minusSeconds(3600));
         assertThat(second).isEqualTo("s-2026-05-04T120000.001Z");
+        assertThat(AutoRules.snapshot(service, List.of(first), NOON.plusNanos(400_000)))
+                .isEqualTo(second);
         assertThat(AutoRules.expired(service, List.of(first, second), NOON)).containsExactly(first);
     }
 
