@@ -126,7 +126,10 @@ final class HostFindings {
                         .orElse("make the destination available on " + around.self())));
         return around.runner()
                 .waiting(() -> {
-                    around.host().serviceRuns().probe(service, Call.of("destination probe", LOGIN));
+                    // Commands with the same tag share a login, which would hide a key that no longer works.
+                    around.host()
+                            .serviceRuns()
+                            .probe(service, Call.of("destination probe " + System.nanoTime(), LOGIN));
                     return List.<Reason>of();
                 })
                 .toCompletableFuture()

@@ -68,7 +68,7 @@ public final class VolumeServices implements ServiceRuns {
         this.gate = new Gate(run, exec, place, views);
         this.copying = new Copying(exec, place);
         this.tiering = new Tiering(exec, place, guard);
-        this.destinations = new Destinations(exec, place, gate, uploads);
+        this.destinations = new Destinations(exec, place, gate, uploads.resolveSibling("destinations"));
     }
 
     public Adapter<AutoServices> adapter() {

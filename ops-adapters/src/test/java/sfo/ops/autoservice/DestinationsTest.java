@@ -56,7 +56,7 @@ class DestinationsTest extends Sandbox {
 
     private VolumeServices appliance(String name, AutoService service) throws HostException {
         VolumeServices host = new VolumeServices(
-                dir.resolve("run-" + name),
+                dir.resolve(name + "/run"),
                 exec,
                 new MountedVolumes(exec, (g, v) -> dir.resolve("tank"), (g, v) -> Optional.empty()));
         Services.let(host.adapter(), service);
