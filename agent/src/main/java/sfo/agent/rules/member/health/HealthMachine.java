@@ -440,9 +440,15 @@ public final class HealthMachine {
             return Optional.empty();
         }
         boolean isStandby = group.standbyOf(context.self()).equals(Optional.of(standby.from()));
+        ReplicaRecord record = context.journal().replicas();
+        // A restored appliance has forgotten that it had chosen another standby.
+        boolean replaced =
+                record.claim().equals(context.claim()) && !record.isOutdated() && !record.names(standby.from());
         // A volume may have recorded a higher generation from an earlier handover offer. It would then reject the ceded
         // claim, which has that same generation.
-        if (!isStandby || replicas.highestGeneration() > context.claim().generation()) {
+        if (!isStandby
+                || replaced
+                || replicas.highestGeneration() > context.claim().generation()) {
             return Optional.of(CessionRules.behind(
                     context.group(), group.mirroredVolumes().get(0).name(), standby.from()));
         }
@@ -455,7 +461,6 @@ public final class HealthMachine {
                     context.self(), replicas.states(), outdatedVolumes(), progress.known(), progress::found);
             return CessionRules.against(group, owner, standby);
         }
-        ReplicaRecord record = context.journal().replicas();
         return CessionRules.against(
                 group,
                 replicas.states(),
