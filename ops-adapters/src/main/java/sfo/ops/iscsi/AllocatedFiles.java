@@ -33,6 +33,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource.IscsiServer;
 
@@ -193,8 +194,13 @@ public final class AllocatedFiles implements LunFiles {
             try {
                 found.addAll(space(group.name(), volume.name()).findings(group, volume, call));
             } catch (HostException | IOException e) {
-                // Only log the error, because the health probes report a volume that cannot be read.
-                LOG.debug("Cannot inspect the LUNs on volume {}/{}", group.name(), volume.name(), e);
+                if (group.targets().stream()
+                        .flatMap(target -> target.luns().stream())
+                        .anyMatch(lun -> lun.volume().equals(volume.name()))) {
+                    found.add(ReasonCode.VOLUME_UNCHECKED.warns(
+                            "cannot inspect the space of the LUNs on volume " + volume.name() + ": " + e.getMessage(),
+                            "remove the cause; the agent tries again by itself"));
+                }
             }
         }
         return found;

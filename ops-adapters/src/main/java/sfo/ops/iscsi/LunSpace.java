@@ -26,7 +26,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /**
- * Keeps the space of a served volume's LUNs reserved, whoever created their files: an import, a restore or an earlier
+ * Keeps the space of a served volume's LUNs reserved, also if their files came from an import, a restore or an earlier
  * release. Reports what it cannot reserve.
  */
 final class LunSpace {
