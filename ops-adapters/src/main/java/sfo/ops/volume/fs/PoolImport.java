@@ -98,7 +98,10 @@ public final class PoolImport implements Adapter<ImportedPool> {
             return "suspended: its device failed";
         }
         for (Zfs.Dataset each : zfs.datasets(pool.name(), call)) {
-            boolean wanted = isRoot(each, pool) || (each.canMount() && each.isBelow(point));
+            boolean wanted = isRoot(each, pool)
+                    || (each.canMount()
+                            && each.isBelow(point)
+                            && each.redirection(point).isEmpty());
             if (wanted != each.mounted()) {
                 return each.name() + (wanted ? " is not mounted" : " is mounted outside of " + point);
             }
@@ -205,7 +208,13 @@ public final class PoolImport implements Adapter<ImportedPool> {
         all.sort(Comparator.comparing(Zfs.Dataset::mountPoint));
         for (Zfs.Dataset each : all) {
             boolean below = each.isBelow(point);
-            if (!below && each.mounted()) {
+            Optional<String> redirection = each.redirection(point);
+            if (redirection.isPresent()) {
+                if (each.mounted()) {
+                    zfs.unmount(each.name(), call);
+                }
+                call.progress().accept("dataset " + each.name() + " is left unmounted: " + redirection.get());
+            } else if (!below && each.mounted()) {
                 zfs.unmount(each.name(), call);
                 removeEmpty(Path.of(each.mountPoint()));
                 call.progress()

@@ -22,6 +22,7 @@ import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.Streaming;
 import sfo.ops.exec.Tools;
+import sfo.ops.path.Held;
 import sfo.protocol.model.ShellWord;
 
 /**
@@ -39,6 +40,13 @@ public final class Zfs {
     public record Dataset(String name, String mountPoint, boolean mounted, boolean canMount) {
         boolean isBelow(Path point) {
             return mountPoint.startsWith("/") && Path.of(mountPoint).startsWith(point);
+        }
+
+        /** Why a mount point below {@code point} must not be used: a client's link in its path could lead anywhere. */
+        Optional<String> redirection(Path point) {
+            return isBelow(point) && !Path.of(mountPoint).equals(point)
+                    ? Held.fault(point, point.relativize(Path.of(mountPoint)).toString())
+                    : Optional.empty();
         }
     }
 
@@ -89,6 +97,16 @@ public final class Zfs {
 
     public Exec.Output run(Call call, String... words) throws HostException {
         return exec.run(call, words(words), "");
+    }
+
+    /** The files that ZFS could not read, in the output of {@code zpool status -v}. */
+    public static List<String> damagedFiles(String status) {
+        return status.lines()
+                .dropWhile(line -> !line.startsWith("errors: Permanent errors"))
+                .skip(1)
+                .map(String::stripLeading)
+                .filter(line -> !line.isEmpty())
+                .toList();
     }
 
     public String need(Call call, String... words) throws HostException {
@@ -283,6 +301,7 @@ public final class Zfs {
     private Exec.Output importPool(boolean force, Path disk, String guid, String name, Path altRoot, Call call)
             throws HostException {
         List<String> words = new ArrayList<>(List.of("zpool", "import"));
+        words.addAll(new ZfsFeatures(this).importOptions(call));
         if (force) {
             words.add("-f");
         }

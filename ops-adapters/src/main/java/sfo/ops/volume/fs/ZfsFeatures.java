@@ -33,6 +33,11 @@ public record ZfsFeatures(Zfs zfs) {
         return hasCompatibility(call) ? List.of("-o", "compatibility=openzfs-2.0-linux") : List.of();
     }
 
+    /** Options that keep {@code zpool import} from mounting anything. */
+    List<String> importOptions(Call call) throws HostException {
+        return hasCompatibility(call) ? List.of("-N") : List.of();
+    }
+
     /**
      * Whether ZFS has the {@code compatibility} property, which needs release 2.1 of both the tools and the kernel
      * module.

@@ -136,6 +136,25 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
     }
 
     @Test
+    void aClientsLinkCannotPutADatasetOutsideTheVolume() throws Exception {
+        Facts before = pools.inspect(resource(), call());
+        pools.apply(resource(), call());
+        zfs("zfs", "create", "-o", "mountpoint=/" + point().getFileName() + "/data/team/x", POOL + "/x");
+        Files.writeString(point().resolve("data/team/x/file"), "written");
+        zfs("zfs", "unmount", POOL + "/x");
+        Path outside = Files.createDirectories(dir.resolve("outside"));
+        sh("cd $0/data; mv team old; ln -s $1 team; chown -h nobody team", point(), outside);
+        pools.revert(resource(), before, call());
+
+        List<String> said = new ArrayList<>();
+        pools.apply(resource(), new Call("", call().deadlineNanos(), said::add));
+        assertThat(outside.resolve("x/file")).doesNotExist();
+        assertThat(said).anyMatch(line -> line.contains(POOL + "/x is left unmounted"));
+        assertThat(pools.holds(resource(), pools.inspect(resource(), call()))).isTrue();
+        pools.revert(resource(), before, call());
+    }
+
+    @Test
     void repairsExternalChanges() throws Exception {
         Facts before = pools.inspect(resource(), call());
         pools.apply(resource(), call());
