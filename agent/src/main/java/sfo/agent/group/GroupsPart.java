@@ -28,6 +28,7 @@ import sfo.agent.membership.Membership;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.repair.RepairTimer;
 import sfo.agent.repair.ReplicaRepairs;
+import sfo.agent.repair.WaitingResyncs;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Stopping;
@@ -141,25 +142,29 @@ public final class GroupsPart implements Part {
         }
         ReplicaComparer comparer =
                 ReplicaComparer.of(agent.settings().appliance(), host().mirror(), checksums(), blocks);
+        WaitingResyncs resyncs = new WaitingResyncs(blocks, checksums()::need);
         RepairTimer timer =
-                new RepairTimer(blocks, this::served, (group, volume) -> comparer.screenHeld(group, volume, () -> {}));
+                new RepairTimer(blocks, () -> ownedBy(agent.settings().appliance()), (group, volume, other) -> {
+                    resyncs.screen(group.name(), volume, other);
+                    comparer.screenHeld(group, volume, () -> {});
+                });
         repairTimer = timer;
         timer.start();
     }
 
     @Override
     public List<PeerEndpoint<?>> endpoints() {
-        return Stream.concat(
-                        Stream.of(
-                                requireStarted(detour).endpoint(this::relayed),
-                                requireStarted(repairs).endpoint(this::definition)),
-                        tiebreakers().endpoints(this::definition).stream())
+        return Stream.of(
+                        List.<PeerEndpoint<?>>of(requireStarted(detour).endpoint(this::relayed)),
+                        requireStarted(repairs).endpoints(this::definition),
+                        tiebreakers().endpoints(this::definition))
+                .<PeerEndpoint<?>>flatMap(List::stream)
                 .toList();
     }
 
-    private List<GroupDefinition> served() {
+    private List<GroupDefinition> ownedBy(String self) {
         return claims.values().stream()
-                .filter(Hello.GroupClaim::servedHere)
+                .filter(claim -> claim.claim().appliance().equals(self))
                 .flatMap(claim -> definition(claim.group()).stream())
                 .toList();
     }

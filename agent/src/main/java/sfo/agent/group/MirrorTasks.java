@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import sfo.agent.repair.WaitingResyncs;
 import sfo.agent.rules.member.core.Link;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.member.replication.MirrorTask;
@@ -16,7 +16,6 @@ import sfo.agent.rules.progress.ProgressRules;
 import sfo.agent.runtime.KeepAlive;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.DaemonThreads;
 import sfo.ops.volume.Comparison;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.MirrorState;
@@ -30,7 +29,6 @@ final class MirrorTasks {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Duration BEGIN_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(3);
-    private static final Executor REPORTS = DaemonThreads.pool("overwritten-blocks");
 
     private final GroupEnvironment around;
 
@@ -172,7 +170,7 @@ final class MirrorTasks {
             public Comparison.Screen screen(Instant behindSince) throws HostException {
                 return around.repairs()
                         .of(opened.group(), volume, opened.from())
-                        .map(repair -> repair.screen(Optional.of(behindSince), REPORTS))
+                        .map(repair -> repair.screen(Optional.of(behindSince), WaitingResyncs.REPORTS))
                         .orElse(Comparison.Screen.NONE);
             }
         };

@@ -161,17 +161,29 @@ final class ReplicaComparer {
         Optional<VolumeRepair> repair = repairs.of(group.name(), volume, other);
         long before = repair.isEmpty() ? 0 : repair.get().repairedBlocks();
         List<Range> different = new ArrayList<>();
+        List<Range> suspects = new ArrayList<>();
+        GoOn resolve = () -> {
+            boolean verified = repair.isPresent() && repair.get().repairBothCopies(suspects, goOn::check);
+            for (Range piece : suspects) {
+                if (!verified || stillDiffers(other, group, volume, piece, goOn)) {
+                    different.add(piece);
+                }
+            }
+            suspects.clear();
+        };
         long[] restless = {0};
         long pieces = walk(other, group, volume, goOn, (piece, verdict) -> {
             if (verdict == Verdict.RESTLESS) {
                 restless[0]++;
-            } else if (repair.isEmpty()
-                    || !repair.get().repairBothCopies(piece, goOn::check)
-                    || stillDiffers(other, group, volume, piece, goOn)) {
-                different.add(piece);
+            } else {
+                suspects.add(piece);
+            }
+            if (different.size() + suspects.size() >= ComparisonRules.ENOUGH) {
+                resolve.check();
             }
             return different.size() < ComparisonRules.ENOUGH;
         });
+        resolve.check();
         if (!different.isEmpty()) {
             throw new HostException(ComparisonRules.damage(
                     volume.name(),
@@ -239,12 +251,13 @@ final class ReplicaComparer {
                     .orElseThrow(() -> new HostException("volume " + volume.name() + " has no usable disk on " + self));
             Comparison.Screen screen = repair.screen(Optional.empty(), Runnable::run);
             try {
-                walk(other, group, volume, goOn, (piece, verdict) -> {
-                    // This also reports the replica's damaged blocks, which the copy would repair silently.
-                    repair.repairBothCopies(piece, goOn::check);
+                List<Range> pieces = new ArrayList<>();
+                walk(other, group, volume, goOn, (piece, verdict) -> pieces.add(piece));
+                // This also reports the replica's damaged blocks, which the copy would repair silently.
+                repair.repairBothCopies(pieces, goOn::check);
+                for (Range piece : pieces) {
                     screen.beforeOverwrite(piece, goOn::check);
-                    return true;
-                });
+                }
                 own.orElseThrow().release(held);
             } finally {
                 screen.close();

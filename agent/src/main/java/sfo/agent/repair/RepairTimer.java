@@ -21,18 +21,18 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 
 /**
- * Looks after the volumes that are served here: repairs the errors that btrfs meets, and screens the differences that an
- * engine's own verification has found. The work for one volume never waits for another volume.
+ * Looks after the volumes whose primary is here: repairs the errors that btrfs or ZFS meets, and screens what an engine
+ * is about to copy by itself. The work for one volume never waits for another volume.
  */
 public final class RepairTimer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RepairTimer.class);
-    private static final Duration TICK = Duration.ofSeconds(3);
+    private static final Duration TICK = Duration.ofSeconds(1);
     /** The pause after a failed screening, because each attempt reads both disks. */
-    private static final Duration RETRY = Duration.ofMinutes(1);
+    private static final Duration RETRY = Duration.ofSeconds(20);
 
     @FunctionalInterface
     public interface Screening {
-        void run(GroupDefinition group, Volume volume) throws HostException;
+        void run(GroupDefinition group, Volume volume, String other) throws HostException;
     }
 
     private interface Work {
@@ -43,7 +43,7 @@ public final class RepairTimer implements AutoCloseable {
     private record Watched(ErrorWatch errors, Probe<String> polling, Probe<String> screening) {}
 
     private final ReplicaRepairs repairs;
-    private final Supplier<List<GroupDefinition>> served;
+    private final Supplier<List<GroupDefinition>> owned;
     private final Screening screening;
     private final Map<String, Watched> watched = new HashMap<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(work -> {
@@ -52,9 +52,9 @@ public final class RepairTimer implements AutoCloseable {
         return thread;
     });
 
-    public RepairTimer(ReplicaRepairs repairs, Supplier<List<GroupDefinition>> served, Screening screening) {
+    public RepairTimer(ReplicaRepairs repairs, Supplier<List<GroupDefinition>> owned, Screening screening) {
         this.repairs = repairs;
-        this.served = served;
+        this.owned = owned;
         this.screening = screening;
     }
 
@@ -65,7 +65,7 @@ public final class RepairTimer implements AutoCloseable {
     private void tick() {
         try {
             Set<String> names = new HashSet<>();
-            for (GroupDefinition group : served.get()) {
+            for (GroupDefinition group : owned.get()) {
                 for (Volume volume : group.volumes()) {
                     String name = group.name() + "/" + volume.name();
                     names.add(name);
@@ -87,7 +87,7 @@ public final class RepairTimer implements AutoCloseable {
         }
         Watched state =
                 watched.computeIfAbsent(name, any -> new Watched(new ErrorWatch(), new Probe<>(""), new Probe<>("")));
-        if (volume.fileSystem() == Volume.FileSystem.BTRFS) {
+        if (volume.fileSystem() == Volume.FileSystem.BTRFS || volume.hasPool()) {
             start(state.polling, Duration.ZERO, "repair " + name, () -> {
                 Optional<VolumeRepair> repair = repairs.of(group.name(), volume, other.get());
                 if (repair.isPresent()) {
@@ -97,7 +97,11 @@ public final class RepairTimer implements AutoCloseable {
         }
         if (volume.managedDrbd().isPresent()) {
             Duration pause = state.screening.result().isEmpty() ? Duration.ZERO : RETRY;
-            start(state.screening, pause, "resolve the differences of " + name, () -> screening.run(group, volume));
+            start(
+                    state.screening,
+                    pause,
+                    "resolve the differences of " + name,
+                    () -> screening.run(group, volume, other.get()));
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -14,11 +15,14 @@ import sfo.agent.membership.PeerEndpoint;
 import sfo.config.load.Settings;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Comparison;
+import sfo.ops.volume.ResyncGate.Marks;
 import sfo.ops.volume.repair.Replica;
 import sfo.ops.volume.repair.VolumeRepair;
+import sfo.protocol.json.Json;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.BlockRequest;
+import sfo.protocol.peer.MarksRequest;
 
 /** Gives a volume's repairs access to another member's disk, and answers such requests. Its methods block. */
 public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> peers, Supplier<Comparison> mirror) {
@@ -33,7 +37,8 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
 
             @Override
             public Optional<byte[]> read(long at, int bytes) throws HostException {
-                return content(other, bytes, ask(other, new BlockRequest(group, volume.name(), at, bytes), answered));
+                var request = new BlockRequest(group, volume.name(), at, bytes);
+                return content(other, bytes, ask(other, BlockRequest.PATH, request, answered));
             }
         };
         return mirror.get()
@@ -41,8 +46,21 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
                 .map(copy -> new VolumeRepair(settings.get().appliance(), copy, replica));
     }
 
+    /** Empty if the other appliance's release cannot send them. */
+    Optional<Marks> marks(String group, Volume volume, String other) throws HostException {
+        try {
+            byte[] answer =
+                    ask(other, MarksRequest.PATH, new MarksRequest(group, volume.name()), new AtomicReference<>(""));
+            return content(other, answer.length - 1, answer)
+                    .map(json -> Json.read(new String(json, StandardCharsets.UTF_8), Marks.class));
+        } catch (Replica.Unsupported older) {
+            return Optional.empty();
+        }
+    }
+
     /** Either network may be the only one that works, so the address that last {@code answered} is tried first. */
-    private byte[] ask(String other, BlockRequest request, AtomicReference<String> answered) throws HostException {
+    private byte[] ask(String other, String path, Object request, AtomicReference<String> answered)
+            throws HostException {
         Settings.Peer peer = settings.get().servers().stream()
                 .filter(it -> it.appliance().equals(other))
                 .findFirst()
@@ -54,7 +72,7 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
                 .toList()) {
             try {
                 Settings.Peer at = new Settings.Peer(other, host, peer.port(), peer.helloPort(), host);
-                byte[] answer = peers.get().download(at, BlockRequest.PATH, request);
+                byte[] answer = peers.get().download(at, path, request);
                 answered.set(host);
                 return answer;
             } catch (PeerEndpoint.Unknown e) {
@@ -67,7 +85,7 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
     }
 
     static Optional<byte[]> content(String other, int bytes, byte[] answer) throws HostException {
-        if (answer.length == bytes + 1 && answer[0] == BlockRequest.DATA) {
+        if (answer.length > 0 && answer.length == bytes + 1 && answer[0] == BlockRequest.DATA) {
             return Optional.of(Arrays.copyOfRange(answer, 1, answer.length));
         } else if (answer.length == 1 && answer[0] == BlockRequest.UNREADABLE) {
             return Optional.empty();
@@ -79,21 +97,41 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
     }
 
     /** @param groups finds a group's definition on this appliance */
-    public PeerEndpoint<?> endpoint(Function<String, Optional<GroupDefinition>> groups) {
-        return new PeerEndpoint<>(
-                BlockRequest.PATH,
-                BlockRequest.class,
-                (caller, request) -> answer(mirror.get(), groups.apply(request.group()), caller, request));
+    public List<PeerEndpoint<?>> endpoints(Function<String, Optional<GroupDefinition>> groups) {
+        return List.of(
+                new PeerEndpoint<>(
+                        BlockRequest.PATH,
+                        BlockRequest.class,
+                        (caller, request) -> answer(mirror.get(), groups.apply(request.group()), caller, request)),
+                new PeerEndpoint<>(
+                        MarksRequest.PATH,
+                        MarksRequest.class,
+                        (caller, request) -> answer(mirror.get(), groups.apply(request.group()), caller, request)));
+    }
+
+    private static Volume volumeOf(Optional<GroupDefinition> known, String caller, String group, String volume)
+            throws HostException {
+        return known.filter(it -> it.members().contains(caller))
+                .orElseThrow(() -> new HostException(caller + " is not known as a member of group " + group))
+                .volume(volume)
+                .orElseThrow(() -> new HostException("group " + group + " has no volume " + volume));
+    }
+
+    static byte[] answer(Comparison mirror, Optional<GroupDefinition> known, String caller, MarksRequest request) {
+        try {
+            Marks marks = mirror.resyncGate(request.group(), volumeOf(known, caller, request.group(), request.volume()))
+                    .orElseThrow(
+                            () -> new HostException("volume " + request.volume() + " is not on managed DRBD there"))
+                    .marks();
+            return tagged(BlockRequest.DATA, Json.bytes(marks));
+        } catch (HostException e) {
+            return refused(e);
+        }
     }
 
     static byte[] answer(Comparison mirror, Optional<GroupDefinition> known, String caller, BlockRequest request) {
         try {
-            GroupDefinition group = known.filter(it -> it.members().contains(caller))
-                    .orElseThrow(
-                            () -> new HostException(caller + " is not known as a member of group " + request.group()));
-            Volume volume = group.volume(request.volume())
-                    .orElseThrow(
-                            () -> new HostException("group " + group.name() + " has no volume " + request.volume()));
+            Volume volume = volumeOf(known, caller, request.group(), request.volume());
             if (request.offset() < 0
                     || request.bytes() <= 0
                     || request.bytes() > Replica.MOST_BYTES
@@ -101,15 +139,19 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
                 throw new HostException("cannot send " + request.bytes() + " bytes at " + request.offset()
                         + "; expected at most " + Replica.MOST_BYTES + " bytes within the volume");
             }
-            return mirror.localCopy(group.name(), volume)
+            return mirror.localCopy(request.group(), volume)
                     .orElseThrow(() -> new HostException("volume " + volume.name() + " has no usable disk there"))
                     .backing()
                     .read(request.offset(), request.bytes())
                     .map(content -> tagged(BlockRequest.DATA, content))
                     .orElse(new byte[] {BlockRequest.UNREADABLE});
         } catch (HostException e) {
-            return tagged(BlockRequest.REFUSED, String.valueOf(e.getMessage()).getBytes(StandardCharsets.UTF_8));
+            return refused(e);
         }
+    }
+
+    private static byte[] refused(HostException why) {
+        return tagged(BlockRequest.REFUSED, String.valueOf(why.getMessage()).getBytes(StandardCharsets.UTF_8));
     }
 
     private static byte[] tagged(byte tag, byte[] content) {

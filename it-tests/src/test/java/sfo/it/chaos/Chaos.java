@@ -77,8 +77,14 @@ public final class Chaos {
                     System.out.printf(
                             "%s  episode %d: %s%n",
                             Instant.now().truncatedTo(ChronoUnit.SECONDS), number, episode.name());
+                    if (fs.equals("btrfs")) {
+                        run.rot((seed + number) % 2 == 0 ? Episode.Role.ACTIVE : Episode.Role.STANDBY);
+                    }
                     ready = run.play(episode);
                     played = number;
+                }
+                if (ready && fs.equals("btrfs")) {
+                    run.checkRot();
                 }
                 Checker checker = run.check();
                 Report.print(checker, Duration.ofNanos(System.nanoTime() - begin));

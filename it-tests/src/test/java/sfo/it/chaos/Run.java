@@ -9,9 +9,11 @@ import java.util.List;
 import java.util.Optional;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
+import sfo.it.cluster.RottingFiles;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.Wait;
 import sfo.it.cluster.host.Capture;
+import sfo.it.harness.Reply;
 import sfo.ops.volume.disk.DriverRecovery;
 import sfo.protocol.model.Engine;
 
@@ -39,6 +41,7 @@ final class Run implements AutoCloseable {
     private final Path directory;
     private final Recovery recovery;
     private final Capture capture;
+    private final RottingFiles rotting;
     /** The injection times of the faults that count against the agent's repair limit. */
     private final List<Long> repairs = new ArrayList<>();
 
@@ -66,6 +69,7 @@ final class Run implements AutoCloseable {
         clients = new Clients(cluster, history);
         clients.startWriters();
         recovery = new Recovery(cluster, injector, history);
+        rotting = new RottingFiles(cluster);
     }
 
     /**
@@ -122,6 +126,32 @@ final class Run implements AutoCloseable {
         active.sfo.whenReady("move demo -y --to " + cluster.peerOf(active));
         clients.startLockers();
         return recover(RECOVERY);
+    }
+
+    /** Writes a file that no client reads, and damages it on one member's disk. Only btrfs can repair that. */
+    void rot(Episode.Role role) {
+        long begin = System.currentTimeMillis();
+        String file = rotting.write(active);
+        rotting.rot(appliance(role), file);
+        history.add(begin, name(role), "rot", file, role.name(), true);
+    }
+
+    /** Runs a scrub, as the production setup does on a schedule, and then looks for each damaged file on both disks. */
+    void checkRot() {
+        long begin = System.currentTimeMillis();
+        active.sfo.must("auto create demo scrub --scrub --at @monthly");
+        Reply scrub = active.sfo.attempt("auto run demo scrub");
+        history.add(begin, active.name(), "output", "scrub", scrub.out() + scrub.err(), true);
+        for (Node member : cluster.members()) {
+            List<String> damaged = rotting.damagedOn(member);
+            history.add(
+                    begin,
+                    member.name(),
+                    "verify",
+                    rotting.count() + " rotten files",
+                    "damaged on the disk of " + member + ": " + damaged,
+                    damaged.isEmpty());
+        }
     }
 
     /** Returns whether the group is ready again. */

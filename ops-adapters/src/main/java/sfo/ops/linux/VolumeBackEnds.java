@@ -20,6 +20,7 @@ import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.PointInTimeCopy;
+import sfo.ops.volume.ResyncGate;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.disk.DeviceHealth;
 import sfo.ops.volume.disk.ErrorCounters;
@@ -201,6 +202,12 @@ public final class VolumeBackEnds implements Mirror {
     public Optional<OnlineVerification> verification(String group, Volume volume) throws HostException {
         Volume running = running(group, volume);
         return of(running).verification(group, running);
+    }
+
+    @Override
+    public Optional<ResyncGate> resyncGate(String group, Volume volume) throws HostException {
+        Volume running = running(group, volume);
+        return of(running).resyncGate(group, running);
     }
 
     @Override

@@ -22,6 +22,11 @@ public interface Comparison {
         return Optional.empty();
     }
 
+    /** Empty for an engine whose resyncs the agent runs itself, or does not manage. */
+    default Optional<ResyncGate> resyncGate(String group, Volume volume) throws HostException {
+        return Optional.empty();
+    }
+
     /** Empty unless the agent manages the volume's block mirror, and the local disk is in use. Never waits. */
     default Optional<LocalCopy> localCopy(String group, Volume volume) throws HostException {
         return Optional.empty();
@@ -61,6 +66,9 @@ public interface Comparison {
 
         /** Only repairs the primary, for a range whose differences are explained by writes. */
         default void repair(Range range, Guard guard) throws HostException {}
+
+        /** Call after the last range, and before anything is copied. A screen may put its work off until then. */
+        default void finish(Guard guard) throws HostException {}
 
         /** Call when the comparison has ended. */
         default void close() {}

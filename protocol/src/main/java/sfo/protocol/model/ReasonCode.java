@@ -226,7 +226,7 @@ public enum ReasonCode {
             Weight.WARNS),
     BLOCKS_OVERWRITTEN(
             Area.STORAGE,
-            "The copies differed where no checksum can decide, and the replica's blocks were [saved and overwritten](../storage/self-healing.md#without-checksums)",
+            "The copies differed where no checksum can decide, and the replica's blocks were [overwritten](../storage/self-healing.md#without-checksums)",
             "Check the files that the finding names, and both disks",
             Weight.WARNS),
     FILES_DAMAGED(

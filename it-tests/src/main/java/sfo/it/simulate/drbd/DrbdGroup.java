@@ -8,9 +8,14 @@ import sfo.ops.volume.drbd.rules.DiskRetry;
 import sfo.ops.volume.drbd.rules.Distrust;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
+import sfo.ops.volume.drbd.rules.Gating;
+import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Opening;
 import sfo.ops.volume.drbd.rules.Promotion;
 import sfo.ops.volume.drbd.rules.WriteRelease;
+import sfo.ops.volume.repair.RepairRules;
+import sfo.ops.volume.state.Evidence;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -24,6 +29,7 @@ final class DrbdGroup {
     static final String OLDER_DATA = "clients are served older data";
     static final String MIXED = "the copies differ although the group is healthy";
     static final String UNASKED = "a diverged copy was overwritten without consent";
+    static final String ROTTEN = "a rotten block replaced the good one";
     static final String STUCK = "the group does not recover: ";
 
     private static final Set<Sync> INTACT = Set.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN);
@@ -40,6 +46,8 @@ final class DrbdGroup {
     private boolean serving;
     /** The acknowledged writes without which an operator has chosen to serve. They must still be kept. */
     private long forfeited;
+
+    private boolean bothRotted;
 
     DrbdGroup(Engine engine, boolean holdsWrites) {
         this.holdsWrites = holdsWrites;
@@ -58,6 +66,15 @@ final class DrbdGroup {
     void write() {
         if (serving) {
             owner.resource.write();
+        }
+    }
+
+    /** Does nothing during a resync that has begun to copy, because no check can precede rot. */
+    void rot(Member member) {
+        Resource resource = member.resource;
+        if (!resource.isConnected() || resource.replication == Replication.ESTABLISHED || resource.isSyncPaused()) {
+            bothRotted |= resource.peer().platter.rotten;
+            resource.platter.rotten = true;
         }
     }
 
@@ -95,11 +112,23 @@ final class DrbdGroup {
         if (holdsWrites && owner.facts().is(DrbdStatus::isEqual)) {
             owner.resource.setFencing(true);
         }
+        if (standby.responds()
+                && owner.facts().is(now -> Gating.holds(now, owner.markers.contains(Marker.UNSCREENED)))) {
+            if (!owner.resource
+                    .platter
+                    .marks()
+                    .unexplained(standby.resource.platter.marks())
+                    .isEmpty()) {
+                repair();
+            }
+            owner.apply(Gating.OPEN);
+        }
         if (primary.sync() == Sync.BLOCKED) {
             owner.apply(new WriteRelease(owner.record.session(), false));
         } else if (primary.sync() == Sync.SOLO && standby.responds()) {
             int copies = standby.copies;
             if ((consent || standby.observe().sync() != Sync.SOLO) && standby.apply(new Opening(claim))) {
+                owner.apply(new Gating(!owner.resource.isConnected()));
                 owner.resource.listen();
             }
             if (!consent && standby.copies > copies) {
@@ -109,6 +138,17 @@ final class DrbdGroup {
                 && standby.responds()
                 && standby.observe().sync() != Sync.REPLICATING) {
             standby.apply(new Confirmation(claim, owner.record.session()));
+        }
+    }
+
+    /** The write goes through the mirror, so it repairs both disks. */
+    private void repair() {
+        Platter here = owner.resource.platter;
+        Platter there = standby().resource.platter;
+        RepairRules.Action action = RepairRules.decide(!here.rotten, Evidence.of(!there.rotten));
+        if (action == RepairRules.Action.TAKE_REPLICA || action == RepairRules.Action.REWRITE) {
+            here.rotten = false;
+            there.rotten = false;
         }
     }
 
@@ -239,6 +279,9 @@ final class DrbdGroup {
         long stored = a.resource.platter.data | b.resource.platter.data | a.kept | b.kept;
         if ((kernels.acknowledged & ~stored) != 0) {
             throw new AssertionError(DISCARDED);
+        }
+        if (a.resource.platter.rotten && b.resource.platter.rotten && !bothRotted) {
+            throw new AssertionError(ROTTEN);
         }
         if (serving
                 && (kernels.acknowledged

@@ -92,6 +92,7 @@ public final class Kernels {
             source.peer().setDisk(Disk.INCONSISTENT);
             source.writeMetadata();
         } else if (source.replication == Replication.SYNC_SOURCE
+                && !source.isSyncPaused()
                 && source.writeMetadata()
                 && source.peer().writeMetadata()) {
             finishResync(source, source.peer());
@@ -107,11 +108,14 @@ public final class Kernels {
     private static void finishResync(Resource source, Resource target) {
         Platter from = source.platter;
         long data = (target.platter.data & ~from.dirty) | (from.data & from.dirty);
+        boolean rotten = (from.dirty & Platter.OLD_BLOCK) == 0 ? target.platter.rotten : from.rotten;
+        from.crashed = false;
         from.history |= from.bitmapUuid == 0 ? 0 : 1L << from.bitmapUuid;
         from.bitmapUuid = 0;
         from.dirty = 0;
         target.platter = from.copy();
         target.platter.data = data;
+        target.platter.rotten = rotten;
         target.exposed = from.current;
         target.disk = from.state;
         enter(source, Replication.ESTABLISHED, Replication.ESTABLISHED);

@@ -14,6 +14,7 @@ import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Gating;
 import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Observation;
 import sfo.ops.volume.drbd.rules.Rule;
@@ -117,7 +118,8 @@ final class Member implements DrbdExecutor.Host {
         }
         if (state == null || !resource.up || !isObserved(facts)) {
             try {
-                observed = DrbdExecutor.run(this, engine.variant().apply(new Observation()), facts);
+                DrbdExecutor.run(this, engine.variant().apply(new Gating(false)), facts);
+                observed = DrbdExecutor.run(this, engine.variant().apply(new Observation()), facts());
             } catch (HostException e) {
                 throw new AssertionError("an observation failed", e);
             }
@@ -190,6 +192,7 @@ final class Member implements DrbdExecutor.Host {
             }
             case DISABLE_HOLD -> resource.setFencing(false);
             case RESUME_IO -> resource.resume();
+            case PAUSE_SYNC, RESUME_SYNC -> resource.pausesSync = command == Command.PAUSE_SYNC;
             case PROMOTE, PROMOTE_OUTDATED -> require(resource.promote(command == Command.PROMOTE_OUTDATED));
             case DEMOTE -> resource.demote();
         }
@@ -204,9 +207,10 @@ final class Member implements DrbdExecutor.Host {
     private void invalidate() throws HostException {
         resource.stop();
         require(!resource.isBroken());
-        long data = resource.platter.data;
+        Platter old = resource.platter;
         resource.platter = new Platter();
-        resource.platter.data = data;
+        resource.platter.data = old.data;
+        resource.platter.rotten = old.rotten;
     }
 
     private static void require(boolean success) throws HostException {

@@ -22,6 +22,8 @@ public final class Resource {
     boolean stallsWithoutData = true;
 
     boolean discards;
+    /** {@code pause-sync} */
+    boolean pausesSync;
     /** Whether the handler waits to disconnect a primary that ends its freeze by itself. */
     boolean hangsUpAtThaw;
 
@@ -52,6 +54,10 @@ public final class Resource {
         return connection == Connection.CONNECTED;
     }
 
+    boolean isSyncPaused() {
+        return pausesSync || peer().pausesSync;
+    }
+
     public Optional<DrbdStatus> status() {
         return up
                 ? Optional.of(new DrbdStatus(
@@ -60,7 +66,9 @@ public final class Resource {
                         isConnected() && peer().primary,
                         disk,
                         peerDisk(),
-                        replication,
+                        replication == Replication.SYNC_SOURCE && isSyncPaused()
+                                ? Replication.PAUSED_SOURCE
+                                : replication,
                         0,
                         0,
                         true,
@@ -99,7 +107,12 @@ public final class Resource {
 
     /** Also stands for a power cut, because the activity log covers what the bitmap would lose. */
     public void stop() {
+        if (primary) {
+            platter.crashed = true;
+            platter.dirty |= Platter.OLD_BLOCK;
+        }
         primary = false;
+        pausesSync = false;
         frozen = false;
         stalled = false;
         fencing = false;

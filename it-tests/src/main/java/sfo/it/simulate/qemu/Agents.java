@@ -134,7 +134,7 @@ final class Agents {
                 })
                 && owner.record.sync() == Sync.REPLICATING;
         if (linked) {
-            Property.COPIES_ARE_EQUAL.require(pair.a.disk == pair.b.disk, pair);
+            Property.COPIES_ARE_EQUAL.require(pair.haveSameWrites(), pair);
             handover = null;
             return;
         }
@@ -279,7 +279,7 @@ final class Agents {
             tick();
             pair.ledger.check();
             if (owner.mounted && !moving && isReplicating()) {
-                Property.COPIES_ARE_EQUAL.require(pair.a.disk == pair.b.disk, pair);
+                Property.COPIES_ARE_EQUAL.require(pair.haveSameWrites(), pair);
                 return;
             }
             if (owner.record.sync() == Sync.BLOCKED) {

@@ -182,8 +182,8 @@ final class Engine {
         if (result != Resync.Result.RUNNING) {
             resync = null;
             execute(
-                    result == Resync.Result.COMPLETE
-                            ? ResyncRules.finish(facts(), true, bitmaps())
+                    result != Resync.Result.FAILED
+                            ? ResyncRules.finish(facts(), result == Resync.Result.COMPLETE, bitmaps())
                             : ResyncRules.fail(facts()));
         }
     }

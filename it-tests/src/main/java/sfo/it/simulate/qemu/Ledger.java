@@ -81,6 +81,7 @@ final class Ledger {
         Machine b = pair.b;
         Property.WRITES_ARE_KEPT.require(
                 (toKeep & ~(a.disk | b.disk | a.splitBrainCopies | b.splitBrainCopies)) == 0, pair);
+        Property.ROT_DOES_NOT_SPREAD.require((a.disk & b.disk & Machine.ROT) == 0 || pair.bothRotted, pair);
         Property.WRITES_ARE_SERVED.require(!a.mounted || (toServe & ~a.disk) == 0, pair);
         Property.WRITES_ARE_SERVED.require(!b.mounted || (toServe & ~b.disk) == 0, pair);
     }

@@ -3,6 +3,7 @@ package sfo.it.simulate.qemu;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import sfo.ops.volume.repair.RepairRules;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
@@ -11,6 +12,9 @@ import sfo.protocol.model.MirrorState.Sync;
 
 /** One appliance: its disk, its files and its processes. */
 final class Machine {
+    /** The bit of {@link #disk} that says that an old block, which no client writes, has rotted. */
+    static final long ROT = 1L << 62;
+
     final Pair pair;
     final String name;
 
@@ -73,6 +77,22 @@ final class Machine {
             cached |= blocks & source & ~disk;
         }
         disk = (disk & ~blocks) | (source & blocks);
+    }
+
+    /** Does nothing while the mirror copies, because no check can precede rot. */
+    void rot() {
+        if (record.sync() != Sync.SYNCING && peer().record.sync() != Sync.SYNCING) {
+            pair.bothRotted |= (peer().disk & ROT) != 0;
+            disk |= ROT;
+        }
+    }
+
+    /** Checks the old block on this primary. */
+    void repair() {
+        RepairRules.Action action = RepairRules.decide((disk & ROT) == 0, Evidence.of((peer().disk & ROT) == 0));
+        if (action == RepairRules.Action.TAKE_REPLICA) {
+            disk &= ~ROT;
+        }
     }
 
     void flush() {

@@ -24,6 +24,7 @@ final class Pair {
     final Machine b;
     final Ledger ledger = new Ledger(this);
     boolean linkWorks = true;
+    boolean bothRotted;
 
     private Instant now = Instant.EPOCH;
     private int names;
@@ -39,6 +40,10 @@ final class Pair {
 
     List<Machine> machines() {
         return List.of(a, b);
+    }
+
+    boolean haveSameWrites() {
+        return ((a.disk ^ b.disk) & ~Machine.ROT) == 0;
     }
 
     Instant now() {
@@ -70,7 +75,7 @@ final class Pair {
         for (Machine machine : machines()) {
             Daemon daemon = machine.daemon;
             if (machine.mounted && daemon != null && !daemon.isWriteWaiting()) {
-                if (nextBlock == 0) {
+                if (nextBlock == Machine.ROT) {
                     throw new IllegalStateException("the model has no unwritten block left");
                 }
                 machine.writeHasFailed |= machine.diskFails;

@@ -2,12 +2,15 @@ package sfo.it.simulate.qemu;
 
 import org.jspecify.annotations.Nullable;
 import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.ResyncRules;
 
 /** The model of the agent's resync thread. Clients can write between its rounds, as they can on a ZFS pool. */
 final class Resync {
     enum Result {
         RUNNING,
         COMPLETE,
+        /** Everything must be copied. */
+        INCOMPLETE,
         FAILED
     }
 
@@ -30,6 +33,12 @@ final class Resync {
     Result round() {
         round++;
         if (round != 2) {
+            if (compares && round == 1) {
+                machine.repair();
+                if (ResyncRules.copiesEverything(machine.record)) {
+                    return Result.INCOMPLETE;
+                }
+            }
             daemon.cancelJob();
             long different = daemon.dropBitmap(Bitmaps.DIFFERENT);
             daemon.addBitmap(Bitmaps.DIFFERENT, 0);

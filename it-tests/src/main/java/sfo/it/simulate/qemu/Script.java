@@ -100,6 +100,7 @@ enum Script {
                     machine.switchOn();
                 })),
                 Fault.passing(name + " is restored", later(agents -> agents.restore(which.apply(agents)))),
+                Fault.passing("a block rots on " + name, on.apply(Machine::rot)),
                 Fault.passing(name + "'s daemon is killed", on.apply(Machine::killDaemon)),
                 new Fault<>(name + "'s agent stops", on.apply(Machine::stopAgent), startAgent),
                 new Fault<>(

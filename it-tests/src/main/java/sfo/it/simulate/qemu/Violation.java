@@ -13,6 +13,8 @@ final class Violation extends AssertionError {
         DIVERGENCE_IS_REPORTED,
         /** Copies that are reported as equal are equal. */
         COPIES_ARE_EQUAL,
+        /** A block that has rotted on one disk never replaces the other's. */
+        ROT_DOES_NOT_SPREAD,
         /** A repaired pair replicates again. */
         PAIR_RECOVERS;
 

@@ -20,6 +20,7 @@ import sfo.ops.volume.drbd.rules.Decision;
 import sfo.ops.volume.drbd.rules.DiskRetry;
 import sfo.ops.volume.drbd.rules.Distrust;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
+import sfo.ops.volume.drbd.rules.Gating;
 import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Observation;
 import sfo.ops.volume.drbd.rules.Rule;
@@ -91,6 +92,7 @@ class DrbdModelTest {
                         "link, and at once the disk of " + name,
                         group -> group.kernels.unplug(member.apply(group).resource::failDisk),
                         repair.andThen(group -> group.kernels.plug())),
+                Fault.passing("rot on " + name, group -> group.rot(member.apply(group))),
                 new Fault<>(
                         "agent of " + name,
                         group -> member.apply(group).agentRuns = false,
@@ -178,6 +180,12 @@ class DrbdModelTest {
                                         .clear(Marker.FAILED_ALONE))
                                 .filter(any -> facts.is(now -> now.isPrimary() && now.isDetached()))));
         assertCaught(engine, Script.RESYNC, DrbdGroup.OLDER_DATA, "metadata of a");
+    }
+
+    @Test
+    void catchesAResyncThatCopiesWithoutACheck() {
+        Engine engine = new Engine(true, changing(Gating.class, facts -> Optional.of(Decision.keep(facts))));
+        assertCaught(engine, Script.RESTART_AND_MOVE, DrbdGroup.ROTTEN, "rot on b", "the owner, with a failover");
     }
 
     @Test

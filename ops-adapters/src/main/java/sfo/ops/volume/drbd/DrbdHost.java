@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 import sfo.ops.volume.DeviceUsers;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.drbd.rules.Command;
@@ -131,10 +132,21 @@ record DrbdHost(DrbdVolume side, Volume volume, Optional<Claim> requester, Call 
             case ENABLE_HOLD -> side.hold.enable(volume, facts.status().orElseThrow(), call);
             case DISABLE_HOLD -> side.hold.disable(volume, facts.status().orElseThrow(), call);
             case RESUME_IO -> side.hold.resume(volume, call);
+            case PAUSE_SYNC -> setSyncFlag("pause-sync");
+            case RESUME_SYNC -> setSyncFlag("resume-sync");
             case PROMOTE -> promote("primary");
             case PROMOTE_OUTDATED -> promote("primary", "--force");
             // If this fails, drbdadm names what is using the device.
             case DEMOTE -> side.admin(volume, call, "secondary");
+        }
+    }
+
+    private void setSyncFlag(String command) throws HostException {
+        side.withdrawOffer();
+        Exec.Output said = side.exec.run(call, "drbdadm", command, DrbdVolume.resource(volume));
+        if (!said.ok() && !said.err().contains("flag is already")) {
+            throw new HostException(
+                    "drbdadm " + command + " failed: " + said.err().strip());
         }
     }
 

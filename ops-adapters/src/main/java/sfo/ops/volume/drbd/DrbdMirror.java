@@ -35,6 +35,7 @@ import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.PointInTimeCopy;
+import sfo.ops.volume.ResyncGate;
 import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.VolumeHealth;
@@ -45,6 +46,8 @@ import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.drbd.rules.Gating;
+import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Observation;
 import sfo.ops.volume.drbd.rules.Opening;
 import sfo.ops.volume.drbd.rules.WriteRelease;
@@ -229,6 +232,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     @Override
     public Optional<OnlineVerification> verification(String group, Volume volume) {
         return volume.managedDrbd().map(managed -> new DrbdVerification(side(group, volume.name()), volume));
+    }
+
+    @Override
+    public Optional<ResyncGate> resyncGate(String group, Volume volume) {
+        return volume.managedDrbd().map(managed -> side(group, volume.name()).gate);
     }
 
     @Override
@@ -748,6 +756,9 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 }
                 String member = side.files().memberAt(volume, target.host());
                 side.link.pairWith(volume, member, call);
+                if (!equal && !now.isConnected()) {
+                    DrbdExecutor.run(new DrbdHost(side, volume, call), new Gating(true), facts);
+                }
                 if (!equal && target.nodeId().isPresent() && target.nodeId().equals(side.nodeId.get(volume))) {
                     other.yieldNodeId(target.nodeId().get());
                 }
@@ -851,11 +862,15 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** Forces a full resync, without comparing checksums. */
+    /** Forces a full resync. That of a managed resource waits at the gate. */
     @Override
     public void distrust(String group, Volume volume, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
+            new DrbdHost(side, volume, call).apply(new Gating(true));
+            if (volume.managedDrbd().isPresent()) {
+                side.marker(Marker.DISTRUSTED).set();
+            }
             side.adminReplica(volume, call, "invalidate-remote");
         }
     }

@@ -10,6 +10,7 @@ import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Gating;
 import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Observation;
 import sfo.ops.volume.state.Evidence;
@@ -89,6 +90,7 @@ record DrbdObserver(DrbdVolume side) {
         // Otherwise drbdadm could apply an outdated setting from that file.
         boolean moved = !facts.has(Condition.UNINVITED) && followAddresses(volume, now, call);
         boolean verifies = side.protection.follow(volume, now, call);
+        gate(facts, now.isEqual() && now.outOfSync() > side.screened, call);
         boolean repairs = !verifies
                 && hasDifferences(now)
                 && now.isPrimary()
@@ -97,6 +99,18 @@ record DrbdObserver(DrbdVolume side) {
             copyDifferences(volume, call);
         }
         return armed || moved || verifies || repairs;
+    }
+
+    /** An error is only logged, because a primary that looks failed would be handed over. The next probe tries again. */
+    private void gate(DrbdFacts facts, boolean unscreened, Call call) {
+        try {
+            DrbdExecutor.run(new DrbdHost(side, facts.volume(), call), new Gating(unscreened), facts);
+        } catch (HostException e) {
+            LOG.warn(
+                    "Cannot pause or resume the resyncs of {}: {}",
+                    DrbdVolume.resource(facts.volume()),
+                    e.getMessage());
+        }
     }
 
     /** Whether a finished verification has marked blocks as out of sync, and they may be copied. */
@@ -170,6 +184,6 @@ record DrbdObserver(DrbdVolume side) {
         state = side.tunnel.fault().map(Reason::text).map(state::explainedToo).orElse(state);
         boolean differs =
                 now.filter(this::hasDifferences).isPresent() && !side.files().isVersion9();
-        return side.hold.describe(side.protection.describe(record, state), now, differs);
+        return side.hold.describe(side.protection.describe(record, side.gate.describe(state)), now, differs);
     }
 }

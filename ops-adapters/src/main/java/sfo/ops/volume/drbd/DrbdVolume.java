@@ -54,6 +54,7 @@ final class DrbdVolume {
     final DrbdProtection protection;
     final DrbdHold hold = new DrbdHold(this);
     final DrbdLink link = new DrbdLink(this);
+    final DrbdGate gate = new DrbdGate(this);
     final DrbdTunnel tunnel;
     final DrbdNodeId nodeId;
     final MarkerFile detached;
@@ -377,6 +378,9 @@ final class DrbdVolume {
         protection.onNewMetadata();
         for (Marker marker : List.of(Marker.DETACHED, Marker.FAILED_ALONE, Marker.DISCARDABLE)) {
             marker(marker).clear();
+        }
+        if (!consistent && file.record().filter(it -> it.sync() == Sync.NEW).isPresent()) {
+            marker(Marker.BLANK).set();
         }
         if (consistent) {
             start(volume, call);

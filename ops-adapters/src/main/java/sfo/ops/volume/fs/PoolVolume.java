@@ -177,14 +177,8 @@ public final class PoolVolume implements SnapshotVolume {
 
     /** Adds the files that stop every stream, because ZFS cannot leave a file out of one. */
     private HostException withDamagedFiles(HostException failure, Call call) throws HostException {
-        List<String> files = zfs.run(call, "zpool", "status", "-v", pool)
-                .out()
-                .lines()
-                .dropWhile(line -> !line.startsWith("errors: Permanent errors"))
-                .skip(1)
-                .map(String::strip)
-                .filter(line -> !line.isEmpty())
-                .toList();
+        List<String> files =
+                Zfs.damagedFiles(zfs.run(call, "zpool", "status", "-v", pool).out());
         return files.isEmpty()
                 ? failure
                 : new HostException(

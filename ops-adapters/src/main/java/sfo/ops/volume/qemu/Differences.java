@@ -116,6 +116,15 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
                 stopped);
     }
 
+    void finish(Screen screen, BooleanSupplier stopped) throws HostException {
+        answer(
+                start(() -> {
+                    screen.finish(() -> requireRunning(stopped));
+                    return true;
+                }),
+                stopped);
+    }
+
     private <T> FutureTask<T> start(Callable<T> work) {
         FutureTask<T> task = new FutureTask<>(work);
         Thread thread = new Thread(task, "comparison of " + here.volume().name());

@@ -112,14 +112,13 @@ final class Resync {
     }
 
     private boolean copy(Call call) throws HostException {
-        if (!compares) {
-            screenNeighbours(call);
-        } else if (!compare(call)) {
+        if (compares && (!compare(call) || ResyncRules.copiesEverything(begun))) {
             return false;
         }
         progress = ResyncProgress.copying(0, left(call));
         catchUp(call);
         for (int round = 0; round < 2 && !stopped; round++) {
+            screenNeighbours(call);
             copyDirty(false, call);
         }
         if (stopped) {
@@ -164,9 +163,12 @@ final class Resync {
         side.core.drop(CoreDaemon.ROUND, call);
     }
 
-    /** A bitmap is coarser than the writes, so the blocks beside them are copied too. Only btrfs can check those. */
+    /**
+     * A bitmap is coarser than the writes, so the blocks beside them are copied too. Only btrfs can check those quickly. A
+     * comparison has checked them already.
+     */
     private void screenNeighbours(Call call) throws HostException {
-        if (begun.volume().fileSystem() == Volume.FileSystem.BTRFS) {
+        if (!compares && begun.volume().fileSystem() == Volume.FileSystem.BTRFS && left(call) > 0) {
             differences.screen(
                     differences.there().screen(begun.since())::repair,
                     side.core.marked(Bitmaps.DIFFERENT, begun.volume().bytes(), side.front.socket(), exec, call),
@@ -196,6 +198,7 @@ final class Resync {
                         found[0] += differ.stream().mapToLong(Range::bytes).sum();
                     },
                     call);
+            differences.finish(screen, () -> stopped);
             LOG.info("{}/{}: {} of {} MiB differ", side.group, side.name, found[0] >> 20, all >> 20);
             return true;
         } catch (HostException e) {
@@ -205,6 +208,7 @@ final class Resync {
             }
             if (!stopped) {
                 differences.screen(screen, List.of(new Range(screened[0], all - screened[0])), () -> stopped);
+                differences.finish(screen, () -> stopped);
                 LOG.warn("Falling back to a full resync of {}/{}: {}", side.group, side.name, e.getMessage());
             }
             return false;
@@ -221,6 +225,7 @@ final class Resync {
         long before = Long.MAX_VALUE;
         long left = left(call);
         while (side.jobs.holdsBack(left) && left < before && !stopped) {
+            screenNeighbours(call);
             copyDirty(true, call);
             before = left;
             left = left(call);

@@ -1,35 +1,18 @@
 package sfo.ops.volume.repair;
 
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.util.zip.CRC32C;
+/** A part of the device that the file system uses, and for which it has a checksum. */
+interface Block {
+    /** The offset on the device. */
+    long at();
 
-/**
- * A part of the device that btrfs uses and can verify.
- *
- * @param at the offset on the device
- * @param logical the address within btrfs
- * @param expected the CRC-32C of file data, or the generation of a tree block, which contains its own checksum
- */
-record Block(long at, int bytes, long logical, boolean tree, long expected) {
-    private static final int TREE_CHECKSUM_BYTES = 32;
-    private static final int TREE_ADDRESS = 48;
-    private static final int TREE_GENERATION = 80;
+    int bytes();
 
-    boolean matches(byte[] content) {
-        int from = tree ? TREE_CHECKSUM_BYTES : 0;
-        CRC32C crc = new CRC32C();
-        crc.update(content, from, bytes - from);
-        if (!tree) {
-            return crc.getValue() == expected;
-        }
-        ByteBuffer header = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
-        return header.getInt(0) == (int) crc.getValue()
-                && header.getLong(TREE_ADDRESS) == logical
-                && header.getLong(TREE_GENERATION) == expected;
-    }
+    /** Whether it holds metadata, which belongs to no file. */
+    boolean tree();
 
-    long end() {
-        return at + bytes;
+    boolean matches(byte[] content);
+
+    default long end() {
+        return at() + bytes();
     }
 }

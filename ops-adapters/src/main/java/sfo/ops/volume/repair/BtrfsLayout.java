@@ -4,8 +4,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.repair.Btrfs.Item;
@@ -15,7 +17,7 @@ import sfo.ops.volume.repair.Btrfs.Key;
  * Tells what a {@linkplain Btrfs#isVerifiable verifiable} file system stores where on its device, as of each call. The
  * layouts are those of linux/btrfs_tree.h.
  */
-record BtrfsLayout(Btrfs fs) {
+record BtrfsLayout(Btrfs fs) implements Layout {
     private static final long ROOT_TREE = 1;
     private static final long EXTENT_TREE = 2;
     private static final long CHUNK_TREE = 3;
@@ -55,11 +57,33 @@ record BtrfsLayout(Btrfs fs) {
         return stripes;
     }
 
-    /** The blocks with a checksum that begin in the range. */
-    List<Block> blocks(Range range) throws HostException {
+    @Override
+    public void sync() throws HostException {
+        fs.sync();
+    }
+
+    @Override
+    public void prepareFreeze() throws HostException {
+        fs.prepareFreeze();
+    }
+
+    @Override
+    public List<String> files(Collection<Block> blocks) throws HostException {
+        return FileNames.names(FileNames.resolve(
+                fs,
+                blocks.stream().filter(block -> !block.tree()).map(Block::at).toList()));
+    }
+
+    @Override
+    public List<String> describe(List<String> damaged) throws HostException {
+        return DamagedFiles.onBtrfs(fs.root(), Set.copyOf(damaged)).describe(damaged);
+    }
+
+    @Override
+    public List<BtrfsBlock> blocks(Range range) throws HostException {
         int sector = Integer.parseInt(fs.attribute("sectorsize"));
         int node = Integer.parseInt(fs.attribute("nodesize"));
-        List<Block> blocks = new ArrayList<>();
+        List<BtrfsBlock> blocks = new ArrayList<>();
         for (Stripe stripe : stripes()) {
             long at = Math.max(range.at(), stripe.at);
             long end = Math.min(range.end(), stripe.at + stripe.bytes);
@@ -74,7 +98,7 @@ record BtrfsLayout(Btrfs fs) {
         return blocks;
     }
 
-    private void addData(Stripe part, int sector, int node, List<Block> blocks) throws HostException {
+    private void addData(Stripe part, int sector, int node, List<BtrfsBlock> blocks) throws HostException {
         // An item that begins earlier may reach into the range. It cannot be larger than a tree block.
         long earliest = Math.max(0, part.logical - (long) node / Integer.BYTES * sector);
         long end = part.logical + part.bytes;
@@ -85,19 +109,19 @@ record BtrfsLayout(Btrfs fs) {
             for (long logical = item.key().offset(); item.data().hasRemaining(); logical += sector) {
                 long sum = Integer.toUnsignedLong(item.data().getInt());
                 if (logical >= part.logical && logical < end) {
-                    blocks.add(new Block(part.at + logical - part.logical, sector, logical, false, sum));
+                    blocks.add(new BtrfsBlock(part.at + logical - part.logical, sector, logical, false, sum));
                 }
             }
         }
     }
 
-    private void addTreeBlocks(Stripe part, int node, List<Block> blocks) throws HostException {
+    private void addTreeBlocks(Stripe part, int node, List<BtrfsBlock> blocks) throws HostException {
         Key last = new Key(part.logical + part.bytes - 1, METADATA_ITEM, -1);
         for (Item item : fs.search(EXTENT_TREE, new Key(part.logical, 0, 0), last)) {
             int type = item.key().type();
             if ((type == METADATA_ITEM || type == EXTENT_ITEM) && (item.data().getLong(16) & TREE_BLOCK) != 0) {
                 long logical = item.key().object();
-                blocks.add(new Block(
+                blocks.add(new BtrfsBlock(
                         part.at + logical - part.logical,
                         node,
                         logical,

@@ -21,7 +21,7 @@ import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Mirror;
 
 /**
- * Repairs the errors that clients and scrubs meet on one btrfs volume. The kernel's log tells where they are. If btrfs
+ * Repairs the errors that clients and scrubs meet on one volume. ZFS lists the files. For btrfs, the kernel's log tells where they are, and if btrfs
  * counts errors that the log does not locate, the whole volume is checked.
  */
 public final class ErrorWatch {
@@ -31,6 +31,8 @@ public final class ErrorWatch {
     private static final Duration SWEEP_PAUSE = Duration.ofHours(1);
     /** The log gives only the start of a failed request. */
     private static final long REQUEST_BYTES = 4L << 20;
+
+    private static final Duration POOL_INTERVAL = Duration.ofSeconds(15);
 
     private static final int REMEMBERED = 1000;
     private static final Pattern LOCATED = Pattern.compile("^BTRFS \\w+ \\(device (?<btrfs>\\w+)[ )].*?"
@@ -46,6 +48,10 @@ public final class ErrorWatch {
     private final Supplier<List<String>> messages;
     private final Probe<Boolean> sweep = new Probe<>(false);
     private long seen;
+    private long poolDueAt = System.nanoTime();
+    /** What ZFS reported before the last repair; empty until the pool has been seen. */
+    private Optional<PoolRepair.Errors> handled = Optional.empty();
+
     private long retryAt = System.nanoTime();
 
     public ErrorWatch() {
@@ -59,6 +65,10 @@ public final class ErrorWatch {
 
     /** Call every few seconds, on one thread at a time. */
     public void poll(VolumeRepair volume) throws HostException {
+        if (volume.copy().backing().volume().hasPool()) {
+            pollPool(volume);
+            return;
+        }
         Optional<Btrfs> fs = Btrfs.on(volume.copy().disk());
         if (fs.isEmpty()) {
             return;
@@ -71,11 +81,12 @@ public final class ErrorWatch {
         if (logged.isEmpty() && errors == before.counted() && !before.unlocated() && !retries) {
             return;
         }
-        Optional<Healer> healer = volume.healer();
+        Optional<BtrfsLayout> layout = volume.btrfs();
+        Optional<Healer> healer = layout.map(it -> new Healer(volume, it));
         Set<Range> ranges = new LinkedHashSet<>();
-        if (healer.isPresent()) {
+        if (layout.isPresent()) {
             for (String message : logged) {
-                ranges.addAll(locate(message, healer.get().layout));
+                ranges.addAll(locate(message, layout.get()));
             }
         }
         boolean unlocated = errors > before.counted() && ranges.isEmpty();
@@ -90,6 +101,27 @@ public final class ErrorWatch {
         if (healer.isPresent() && volume.log().read().unlocated()) {
             sweep.start(before.damage().isEmpty() ? RETRY : SWEEP_PAUSE, () -> sweep(volume));
         }
+    }
+
+    private void pollPool(VolumeRepair volume) throws HostException {
+        if (System.nanoTime() - poolDueAt < 0) {
+            return;
+        }
+        poolDueAt = System.nanoTime() + POOL_INTERVAL.toNanos();
+        Optional<PoolRepair> pool = volume.pool();
+        if (pool.isEmpty()) {
+            return;
+        }
+        if (handled.isEmpty()) {
+            pool.get().cleanUp();
+        }
+        PoolRepair.Errors errors = pool.get().errors();
+        boolean retries = !volume.log().read().damage().isEmpty() && System.nanoTime() - retryAt >= 0;
+        if (retries || (!errors.files().isEmpty() && !handled.equals(Optional.of(errors)))) {
+            pool.get().healFiles(errors.files(), () -> {});
+            retryAt = System.nanoTime() + RETRY.toNanos();
+        }
+        handled = Optional.of(errors);
     }
 
     private static boolean sweep(VolumeRepair volume) {

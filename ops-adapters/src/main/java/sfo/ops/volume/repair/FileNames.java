@@ -59,7 +59,11 @@ record FileNames(LocalCopy copy) {
         }
     }
 
-    private static List<Use> resolve(Btrfs fs, Collection<Long> offsets) throws HostException {
+    static List<String> names(List<Use> uses) {
+        return uses.stream().map(use -> use.file().toString()).distinct().toList();
+    }
+
+    static List<Use> resolve(Btrfs fs, Collection<Long> offsets) throws HostException {
         BtrfsLayout layout = new BtrfsLayout(fs);
         List<BtrfsLayout.Stripe> stripes = layout.stripes();
         Map<List<Long>, List<Path>> paths = new HashMap<>();

@@ -34,9 +34,9 @@ import sfo.ops.volume.repair.RepairRules.Action;
 import sfo.ops.volume.state.Evidence;
 
 /**
- * Checks ranges of a served btrfs volume against its checksums, and writes the good copy over the damaged one. It
- * writes only while the file system is frozen, and only to blocks whose checksum is still the same, so it cannot replace
- * what a client has written since. The writes go through the mirror, like the file system's own.
+ * Checks ranges of a served volume against its checksums, and writes the good copy over the damaged one. It
+ * writes only to blocks that the layout still lists, while btrfs is frozen or a ZFS snapshot holds them, so it cannot
+ * replace what a client has written since. The writes go through the mirror, like the file system's own.
  */
 final class Healer {
     private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
@@ -50,16 +50,16 @@ final class Healer {
         Optional<byte[]> read(long at, int bytes) throws HostException;
     }
 
-    final BtrfsLayout layout;
+    private final Layout layout;
     private final VolumeRepair volume;
     private final LocalCopy copy;
     /** Why the replica cannot be asked. It is not asked again, because each attempt may wait for a timeout. */
     private Optional<String> unavailable = Optional.empty();
 
-    Healer(VolumeRepair volume, Btrfs fs) {
+    Healer(VolumeRepair volume, Layout layout) {
         this.volume = volume;
         this.copy = volume.copy();
-        this.layout = new BtrfsLayout(fs);
+        this.layout = layout;
     }
 
     /**
@@ -70,7 +70,7 @@ final class Healer {
     List<Damage> heal(Range range, boolean replicaToo, Guard guard) throws HostException {
         long first = range.at() / Mirror.PIECE * Mirror.PIECE;
         Range pieces = new Range(first, (range.end() - first + Mirror.PIECE - 1) / Mirror.PIECE * Mirror.PIECE);
-        Map<Long, List<Block>> byPiece = layout.blocks(pieces).stream()
+        Map<Long, List<Block>> byPiece = List.<Block>copyOf(layout.blocks(pieces)).stream()
                 .collect(groupingBy(block -> block.at() / Mirror.PIECE, TreeMap::new, toList()));
         List<Damage> damage = new ArrayList<>();
         for (Map.Entry<Long, List<Block>> piece : byPiece.entrySet()) {
@@ -91,7 +91,7 @@ final class Healer {
     private List<Damage> heal(Range piece, List<Block> suspects) throws HostException {
         if (suspects.stream().anyMatch(Block::tree)) {
             // A new tree block reaches the disk only with its transaction.
-            layout.fs().sync();
+            layout.sync();
         }
         Map<Block, byte[]> here = intact(copy.backing()::read, suspects);
         Optional<Map<Block, byte[]>> there = fetch(suspects);
@@ -170,7 +170,7 @@ final class Healer {
         Set<Block> left = new HashSet<>(good.keySet());
         while (!left.isEmpty()) {
             int before = left.size();
-            layout.fs().prepareFreeze();
+            layout.prepareFreeze();
             copy.freeze().during(Call.within(LIMIT), () -> {
                 long deadline = System.nanoTime() + WRITING.toNanos();
                 left.retainAll(new HashSet<>(current(piece, left)));
@@ -192,20 +192,15 @@ final class Healer {
         if (!repaired.isEmpty()) {
             volume.log()
                     .add(new RepairLog.Event(
-                            Instant.now(), true, volume.diskOf(appliance), repaired.size(), files(repaired)));
+                            Instant.now(), true, volume.diskOf(appliance), repaired.size(), layout.files(repaired)));
         }
     }
 
     private void add(List<Damage> damage, Range piece, List<Block> blocks, boolean lost, String why)
             throws HostException {
         if (!blocks.isEmpty()) {
-            damage.add(new Damage(piece.at(), lost, why, files(blocks)));
+            damage.add(new Damage(piece.at(), lost, why, layout.files(blocks)));
         }
-    }
-
-    private List<String> files(Collection<Block> blocks) throws HostException {
-        return volume.files(
-                blocks.stream().filter(block -> !block.tree()).map(Block::at).toList());
     }
 
     /** Replaces what the log says about these pieces. */
@@ -213,18 +208,19 @@ final class Healer {
         if (damage.isEmpty() && volume.log().read().damage().isEmpty()) {
             return;
         }
-        DamagedFiles files = DamagedFiles.of(layout.fs().root());
-        volume.log().update(stored -> {
-            List<Damage> all = Stream.concat(
-                            stored.damage().stream().filter(it -> it.at() < pieces.at() || it.at() >= pieces.end()),
-                            damage.stream())
-                    .sorted(Comparator.comparingLong(Damage::at))
-                    .limit(MOST_DAMAGE)
-                    .toList();
-            return stored.withDamage(
-                    all,
-                    files.describe(
-                            all.stream().flatMap(it -> it.files().stream()).toList()));
-        });
+        volume.log()
+                .update(stored -> stored.withDamage(
+                        Stream.concat(
+                                        stored.damage().stream()
+                                                .filter(it -> it.at() < pieces.at() || it.at() >= pieces.end()),
+                                        damage.stream())
+                                .sorted(Comparator.comparingLong(Damage::at))
+                                .limit(MOST_DAMAGE)
+                                .toList(),
+                        stored.damagedFiles()));
+        List<String> files = layout.describe(volume.log().read().damage().stream()
+                .flatMap(it -> it.files().stream())
+                .toList());
+        volume.log().update(stored -> stored.withDamage(stored.damage(), files));
     }
 }

@@ -19,7 +19,9 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.Comparison.LocalCopy;
+import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
@@ -28,6 +30,7 @@ public record RepairLog(LocalCopy copy) {
     private static final Logger LOG = LoggerFactory.getLogger(RepairLog.class);
     private static final Duration SHOWN = Duration.ofDays(7);
     private static final int MOST_FILES = 100;
+    private static final int MOST_EVENTS = 50;
 
     /**
      * A piece of the volume with blocks that are not repaired.
@@ -37,7 +40,11 @@ public record RepairLog(LocalCopy copy) {
      */
     record Damage(long at, boolean lost, String why, List<String> files) {}
 
-    /** The repairs of one disk, or the overwritten blocks that one file holds. */
+    /**
+     * The repairs of one disk, or the overwritten blocks that one file holds.
+     *
+     * @param place that disk or file; if there are no blocks, why none was saved
+     */
     record Event(Instant at, boolean repair, String place, long blocks, List<String> files) {}
 
     /**
@@ -58,9 +65,11 @@ public record RepairLog(LocalCopy copy) {
 
         /** Adds the event to the recent one of the same place, if there is one. */
         Stored with(Event event) {
-            List<Event> next = new ArrayList<>(recent(event.at));
-            Optional<Event> earlier =
-                    next.stream().filter(it -> it.place.equals(event.place)).findFirst();
+            List<Event> next =
+                    new ArrayList<>(events.subList(Math.max(0, events.size() + 1 - MOST_EVENTS), events.size()));
+            Optional<Event> earlier = recent(event.at).stream()
+                    .filter(it -> it.place.equals(event.place))
+                    .findFirst();
             earlier.ifPresent(next::remove);
             List<String> files = Stream.concat(
                             event.files.stream(), earlier.stream().flatMap(it -> it.files.stream()))
@@ -111,9 +120,37 @@ public record RepairLog(LocalCopy copy) {
         update(stored -> stored.with(event));
     }
 
+    /** Records that a resync overwrites blocks that were neither checked nor saved. */
+    void addUnchecked(String why) throws HostException {
+        add(new Event(Instant.now(), false, why, 0, List.of()));
+    }
+
+    /** The events as rows of {@code sfo history}. */
+    public List<Views.SagaView> history() throws HostException {
+        return read().events.stream()
+                .map(event -> new Views.SagaView(
+                        "blocks-" + copy.record().volume + "-" + event.at.toEpochMilli(),
+                        copy.record().group,
+                        event.repair ? "block-repair" : "block-overwrite",
+                        Claim.NONE,
+                        "DONE",
+                        "agent",
+                        describe(event),
+                        event.at,
+                        Optional.of(event.at),
+                        List.of(),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty(),
+                        false,
+                        false))
+                .toList();
+    }
+
     /** Removes the log and the saved blocks of a volume that is being destroyed. */
     public void forget() throws HostException {
         RunFiles.delete(file());
+        RunFiles.delete(copy.file("zdb"));
         RunFiles.delete(SavedBlocks.directory(copy));
     }
 
@@ -156,6 +193,10 @@ public record RepairLog(LocalCopy copy) {
     private String describe(Event event) {
         String blocks = event.blocks + (event.blocks == 1 ? " block" : " blocks") + " of volume " + copy.name();
         String at = " at " + event.at.truncatedTo(ChronoUnit.SECONDS);
+        if (event.blocks == 0) {
+            return "a resync of volume " + copy.name() + at
+                    + " overwrote blocks of the replica without a check, because " + event.place;
+        }
         return (event.repair
                         ? "repaired " + blocks + " on " + event.place + " from the other copy, most recently" + at
                         : "no checksum could decide between the copies of " + blocks + at

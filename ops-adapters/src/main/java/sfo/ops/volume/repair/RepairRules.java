@@ -3,8 +3,8 @@ package sfo.ops.volume.repair;
 import sfo.ops.volume.state.Evidence;
 
 /** Decides which copy of a block wins. */
-final class RepairRules {
-    enum Action {
+public final class RepairRules {
+    public enum Action {
         NONE,
         /** Writes the replica's content through the mirror. */
         TAKE_REPLICA,
@@ -21,7 +21,7 @@ final class RepairRules {
      * @param local whether the local disk returns content that matches the checksum
      * @param replica the same for the replica; unknown if it was not read
      */
-    static Action decide(boolean local, Evidence replica) {
+    public static Action decide(boolean local, Evidence replica) {
         return switch (replica) {
             case YES -> local ? Action.NONE : Action.TAKE_REPLICA;
             case NO -> local ? Action.REWRITE : Action.LOST;

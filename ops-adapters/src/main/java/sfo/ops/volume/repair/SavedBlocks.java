@@ -80,11 +80,17 @@ final class SavedBlocks {
             }
             append(differing);
             if (++pieces >= MOST_PIECES || saved.size() >= MOST_BLOCKS) {
-                ended = Optional.of("the limit was reached at byte " + piece.end());
+                ended = Optional.of("the limit of saved blocks was reached at byte " + piece.end());
+                if (behindSince.isEmpty()) {
+                    volume.log().addUnchecked(ended.get());
+                }
             }
         } catch (Replica.Unsupported | IOException e) {
             // Neither cause ends soon, and a mirror that cannot resync is the greater danger.
             ended = Optional.of(String.valueOf(e.getMessage()));
+            if (e instanceof IOException) {
+                volume.log().addUnchecked(ended.get());
+            }
         }
     }
 

@@ -3,7 +3,7 @@ package sfo.ops.volume.repair;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -13,29 +13,44 @@ import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 import sfo.ops.volume.Comparison.Guard;
 import sfo.ops.volume.Comparison.LocalCopy;
 import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Comparison.Screen;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.repair.RepairLog.Damage;
 import sfo.protocol.model.Volume;
 
 /** The repairs of a volume that is served on the appliance {@code self}. Its methods block, and may run concurrently. */
-public record VolumeRepair(String self, LocalCopy copy, Replica replica) {
+public record VolumeRepair(String self, LocalCopy copy, Replica replica, Zfs zfs) {
     private static final Logger LOG = LoggerFactory.getLogger(VolumeRepair.class);
     private static final long SWEEP_STEP = 256L << 20;
     /** A file's data can reach the disk some time after its change time was set. */
     private static final Duration WRITEBACK = Duration.ofMinutes(5);
 
+    public VolumeRepair(String self, LocalCopy copy, Replica replica) {
+        this(self, copy, replica, new Zfs(new Exec(), List.of()));
+    }
+
     RepairLog log() {
         return new RepairLog(copy);
     }
 
-    /** Empty unless the volume is mounted, and has checksums that the agent can verify. */
-    Optional<Healer> healer() throws HostException {
+    /** Empty unless the volume is mounted as btrfs, and has checksums that the agent can verify. */
+    Optional<BtrfsLayout> btrfs() throws HostException {
         Optional<Btrfs> fs = Btrfs.on(copy.disk());
-        return fs.isPresent() && fs.get().isVerifiable() ? Optional.of(new Healer(this, fs.get())) : Optional.empty();
+        return fs.isPresent() && fs.get().isVerifiable() ? fs.map(BtrfsLayout::new) : Optional.empty();
+    }
+
+    Optional<Healer> healer() throws HostException {
+        return btrfs().map(layout -> new Healer(this, layout));
+    }
+
+    /** Empty unless the volume is a ZFS pool that is imported here. */
+    Optional<PoolRepair> pool() throws HostException {
+        return PoolRepair.of(this);
     }
 
     String diskOf(String appliance) {
@@ -49,16 +64,16 @@ public record VolumeRepair(String self, LocalCopy copy, Replica replica) {
         return (disk.isEmpty() ? "the backing file" : disk) + " of " + appliance;
     }
 
-    List<String> files(Collection<Long> offsets) throws HostException {
-        return new FileNames(copy)
-                .of(offsets).stream()
-                        .map(use -> use.file().toString())
-                        .distinct()
-                        .toList();
-    }
-
-    /** Checks and repairs all that btrfs stores on the local disk. Returns false if the agent cannot verify it. */
+    /**
+     * Checks and repairs all that btrfs stores on the local disk, or the files that ZFS lists as damaged. Returns false if the
+     * agent cannot verify the volume.
+     */
     public boolean sweep(Guard guard) throws HostException {
+        Optional<PoolRepair> pool = pool();
+        if (pool.isPresent()) {
+            pool.get().healFiles(pool.get().errors().files(), guard);
+            return true;
+        }
         Optional<Healer> healer = healer();
         if (healer.isPresent()) {
             for (long at = 0; at < copy.backing().volume().bytes(); at += SWEEP_STEP) {
@@ -84,13 +99,27 @@ public record VolumeRepair(String self, LocalCopy copy, Replica replica) {
                 .sum();
     }
 
-    /** Repairs whichever copy of the range fails its checksums. Returns false if the agent cannot verify it. */
-    public boolean repairBothCopies(Range range, Guard guard) throws HostException {
-        Optional<Healer> healer = healer();
-        if (healer.isPresent()) {
-            healer.get().heal(range, true, guard);
+    /**
+     * Repairs whichever copy of the pieces fails its checksums. Returns false if the agent cannot verify the volume.
+     *
+     * @throws HostException if the replica may still have the only good copy of a block
+     */
+    public boolean repairBothCopies(List<Range> pieces, Guard guard) throws HostException {
+        Optional<PoolRepair> pool = pieces.isEmpty() ? Optional.empty() : pool();
+        if (pool.isPresent()) {
+            BitSet all = new BitSet();
+            pieces.forEach(piece -> mark(all, piece));
+            requireNoneWaiting(pool.get().healPieces(all, true, guard));
         }
-        return healer.isPresent();
+        Optional<Healer> healer = healer();
+        for (Range piece : healer.isPresent() ? pieces : List.<Range>of()) {
+            requireNoneWaiting(healer.get().heal(piece, true, guard));
+        }
+        return pool.isPresent() || healer.isPresent();
+    }
+
+    private static void mark(BitSet pieces, Range range) {
+        pieces.set((int) (range.at() / Mirror.PIECE), (int) ((range.end() + Mirror.PIECE - 1) / Mirror.PIECE));
     }
 
     /** For a message: the files with a block that differs between the copies of these pieces. Empty if there are none. */
@@ -101,7 +130,7 @@ public record VolumeRepair(String self, LocalCopy copy, Replica replica) {
             for (Range piece : pieces) {
                 offsets.addAll(blocks.differing(piece).keySet());
             }
-            return FileNames.listed(files(offsets));
+            return FileNames.listed(FileNames.names(new FileNames(copy).of(offsets)));
         } catch (HostException e) {
             LOG.info("The files that differ on volume {} are unknown: {}", copy.name(), e.getMessage());
             return "";
@@ -116,6 +145,7 @@ public record VolumeRepair(String self, LocalCopy copy, Replica replica) {
      */
     public Screen screen(Optional<Instant> behindSince, Executor reporter) {
         SavedBlocks saved = new SavedBlocks(this, behindSince.map(since -> since.minus(WRITEBACK)));
+        BitSet differing = new BitSet();
         return new Screen() {
             @Override
             public void repair(Range range, Guard guard) throws HostException {
@@ -129,13 +159,23 @@ public record VolumeRepair(String self, LocalCopy copy, Replica replica) {
             @Override
             public void beforeOverwrite(Range range, Guard guard) throws HostException {
                 repair(range, guard);
-                Optional<Healer> healer = healer();
+                Optional<BtrfsLayout> layout = btrfs();
                 synchronized (saved) {
+                    mark(differing, range);
                     for (long at = range.at(); at < range.end() && !saved.hasEnded(); at += Mirror.PIECE) {
                         guard.check();
                         Range piece = new Range(at, Math.min(Mirror.PIECE, range.end() - at));
-                        saved.save(piece, healer.isPresent() ? verified(healer.get(), piece) : Set.of());
+                        saved.save(piece, layout.isPresent() ? verified(layout.get(), piece) : Set.of());
                     }
+                }
+            }
+
+            /** ZFS cannot tell what it stores at an offset, so the whole pool is searched, and only once. */
+            @Override
+            public void finish(Guard guard) throws HostException {
+                Optional<PoolRepair> pool = differing.isEmpty() ? Optional.empty() : pool();
+                if (pool.isPresent()) {
+                    requireNoneWaiting(pool.get().healOrSkip(differing, guard));
                 }
             }
 
@@ -163,8 +203,8 @@ public record VolumeRepair(String self, LocalCopy copy, Replica replica) {
         }
     }
 
-    private static Set<Long> verified(Healer healer, Range piece) throws HostException {
-        return healer.layout.blocks(piece).stream()
+    private static Set<Long> verified(Layout layout, Range piece) throws HostException {
+        return layout.blocks(piece).stream()
                 .flatMap(block -> LongStream.iterate(block.at(), at -> at < block.end(), at -> at + SavedBlocks.BLOCK)
                         .boxed())
                 .collect(Collectors.toSet());

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
 import sfo.ops.exec.Suspension;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.Comparison.LocalCopy;
@@ -28,6 +29,9 @@ import sfo.ops.volume.Comparison.Screen;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.ServiceHistory;
+import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 import sfo.testing.SimulatedDisk;
@@ -163,7 +167,7 @@ class VolumeRepairTest extends Sandbox {
         serve("btrfs");
         write();
         rot(image, marked);
-        BtrfsLayout layout = repair().healer().orElseThrow().layout;
+        BtrfsLayout layout = repair().btrfs().orElseThrow();
         String logged = message.replace("SECTOR", "" + marked / 512)
                 .replace(
                         "LOGICAL",
@@ -211,14 +215,14 @@ class VolumeRepairTest extends Sandbox {
     void repairsBothCopiesOfATreeBlock() throws Exception {
         serve("btrfs");
         write();
-        List<Block> trees = repair().healer().orElseThrow().layout.blocks(new Range(0, volume.bytes())).stream()
+        List<BtrfsBlock> trees = repair().btrfs().orElseThrow().blocks(new Range(0, volume.bytes())).stream()
                 .filter(Block::tree)
                 .toList();
         // The root of the file tree changes only with a write.
         long logical =
                 Long.parseLong(sh("btrfs inspect-internal dump-tree -t 5 tank.img | awk '/^leaf/ { print $2; exit }'")
                         .strip());
-        List<Block> copies =
+        List<BtrfsBlock> copies =
                 trees.stream().filter(block -> block.logical() == logical).toList();
         assertThat(copies).isNotEmpty();
         for (Block block : copies) {
@@ -253,10 +257,19 @@ class VolumeRepairTest extends Sandbox {
         rot(image, marked);
         rot(other, marked + 1);
         repair().sweep(() -> {});
+        assertThat(findings()).doesNotContain("off-site state");
+        Instant synced = Instant.now().plusSeconds(1);
+        var run =
+                new ServiceRun("a", synced, Optional.of(synced), ServiceRun.Outcome.DONE, "", "SYNC / vault:/copy", "");
+        Durable.write(dir.resolve("tank/.sfo/auto/offsite.json"), Json.bytes(ServiceHistory.NONE.and(run)));
+        repair().sweep(() -> {});
         assertThat(findings())
                 .startsWith("FILES-DAMAGED")
                 .contains(
-                        "b has no good copy", photo + " (newest snapshot without the damage: b-2026-01-02T030000.000Z)")
+                        "b has no good copy",
+                        photo
+                                + " (newest snapshot without the damage: b-2026-01-02T030000.000Z; the off-site state of ",
+                        "at vault:/copy has it)")
                 .contains(".snapshots/a-2026-01-03T030000.000Z/photo");
         assertThatThrownBy(repair()::requireUndamaged).hasMessageContaining(photo.toString());
         screen(Optional.empty());

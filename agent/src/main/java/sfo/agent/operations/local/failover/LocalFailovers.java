@@ -24,6 +24,9 @@ import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.runtime.AgentContext;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Comparison;
+import sfo.ops.volume.repair.RepairLog;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -33,6 +36,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Volume;
 
 /** Passes failover and recovery requests to the group's actor, and adds the findings of host probes to its answers. */
 public final class LocalFailovers implements FailoverOperations {
@@ -182,6 +186,12 @@ public final class LocalFailovers implements FailoverOperations {
                         part.registry().tell(new Groups.ToMember(name, new GroupMember.ShowSaga(saga, view)));
                         sagas.add(view.thenApply(List::of));
                     }
+                    s.state().definition().stream()
+                            .filter(definition -> definition.members().contains(access.self()))
+                            .flatMap(definition -> definition.volumes().stream())
+                            .forEach(volume -> sagas.add(part.runner()
+                                    .blocking(() -> repairsOf(name, volume))
+                                    .toCompletableFuture()));
                     if (s.state().claim().appliance().equals(access.self())) {
                         s.state().definition().stream()
                                 .flatMap(definition -> definition.volumes().stream())
@@ -198,6 +208,17 @@ public final class LocalFailovers implements FailoverOperations {
                     .thenApply(views ->
                             Answer.done(views.size() == 1 ? "1 operation" : views.size() + " operations", views));
         });
+    }
+
+    private List<Views.SagaView> repairsOf(String group, Volume volume) {
+        try {
+            Optional<Comparison.LocalCopy> copy = part.host().mirror().localCopy(group, volume);
+            return copy.isEmpty() ? List.of() : new RepairLog(copy.get()).history();
+        } catch (HostException e) {
+            LoggerFactory.getLogger(LocalFailovers.class)
+                    .warn("The history omits the repairs of {}/{}: {}", group, volume.name(), e.getMessage());
+            return List.of();
+        }
     }
 
     @Override

@@ -31,6 +31,9 @@ public enum Command {
     DISABLE_HOLD,
     /** Lets held writes complete. */
     RESUME_IO,
+    /** Makes every resync wait before it copies anything. Clients' writes still reach both disks. */
+    PAUSE_SYNC,
+    RESUME_SYNC,
     PROMOTE,
     PROMOTE_OUTDATED,
     DEMOTE

@@ -8,6 +8,8 @@ public enum Marker {
     FAILED_ALONE("failed-alone", "This disk may have writes that the replica lacks."),
     DISCARDABLE("discardable", "No client knows of the writes that only this disk has."),
     DISTRUSTED("distrusted", "The next resync must copy the whole volume."),
+    BLANK("blank", "This disk has never held the whole volume."),
+    UNSCREENED("unscreened", "The next resync waits until the agent has checked what it will overwrite."),
     UNINITIALIZED("uninitialized", "DRBD's metadata has yet to be written.");
 
     public final String extension;

@@ -32,7 +32,8 @@ public record Observation() implements Rule {
         }
         DrbdStatus now = facts.status().get();
         if (now.isEqual()) {
-            return decision.clear(Marker.DETACHED, Marker.FAILED_ALONE, Marker.DISCARDABLE, Marker.DISTRUSTED);
+            return decision.clear(
+                    Marker.DETACHED, Marker.FAILED_ALONE, Marker.DISCARDABLE, Marker.DISTRUSTED, Marker.BLANK);
         }
         if (isServedFromReplica(facts)) {
             // A connection that outlives the failure handler has carried the writes that a frozen primary held.

@@ -12,6 +12,9 @@ public final class ExportName {
     /** The base of a replica that has data from an unknown session. */
     public static final String UNKNOWN_BASE = "?";
 
+    /** The base of a replica that has data, all of which must be written again. */
+    static final String REWRITE = "!";
+
     /** The base of an empty replica. */
     private static final String NO_BASE = "-";
 
@@ -42,6 +45,8 @@ public final class ExportName {
 
     /** Whether a resync to this target compares or copies the whole volume, whatever the primary has tracked. */
     static boolean coversEverything(Target target) {
-        return base(target).orElse(UNKNOWN_BASE).equals(UNKNOWN_BASE);
+        return base(target)
+                .filter(base -> !base.equals(UNKNOWN_BASE) && !base.equals(REWRITE))
+                .isEmpty();
     }
 }

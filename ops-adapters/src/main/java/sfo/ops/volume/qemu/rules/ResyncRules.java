@@ -35,6 +35,8 @@ public final class ResyncRules {
         /** The daemon has tracked every write since the session that the replica's data is from. */
         DELTA,
         COMPARISON,
+        /** A full copy, after a comparison that only serves to check what it will overwrite. */
+        CHECKED_COPY,
         /** The replica has no data. */
         FULL_COPY
     }
@@ -47,8 +49,15 @@ public final class ResyncRules {
             return Method.NONE;
         }
         return ExportName.base(request.target())
-                .map(base -> bitmaps.has(Bitmaps.since(base)) ? Method.DELTA : Method.COMPARISON)
+                .map(base -> base.equals(ExportName.REWRITE)
+                        ? Method.CHECKED_COPY
+                        : bitmaps.has(Bitmaps.since(base)) ? Method.DELTA : Method.COMPARISON)
                 .orElse(Method.FULL_COPY);
+    }
+
+    /** Whether the resync that this record has begun ends with a full copy, whatever its comparison finds. */
+    public static boolean copiesEverything(MirrorRecord begun) {
+        return begun.base().equals(ExportName.REWRITE);
     }
 
     /** Whether the request repeats the one that began the current link. It needs no action if a job is running. */
@@ -99,7 +108,7 @@ public final class ResyncRules {
             case DELTA ->
                 tracking.preparedBy(List.of(COPY_BITMAP.of(Bitmaps.since(base))))
                         .then(START_DELTA);
-            case COMPARISON ->
+            case COMPARISON, CHECKED_COPY ->
                 tracking.preparedBy(List.of(ADD_BITMAP.of(Bitmaps.DIFFERENT)))
                         .then(FORGET_OUTSIDE_CHANGES, START_COMPARISON);
             case FULL_COPY -> tracking.then(FORGET_OUTSIDE_CHANGES, START_FULL_COPY);

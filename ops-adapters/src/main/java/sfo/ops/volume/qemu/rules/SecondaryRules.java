@@ -102,7 +102,8 @@ public final class SecondaryRules {
             return disk.exportOpen() == Evidence.YES ? Decision.keep(facts) : export(next, request);
         }
         // After a failed write, even a block that reads back correctly may not be on the disk, so rewrite everything.
-        String base = disk.writesWorked() == Evidence.YES ? base(facts, disk.unchanged()) : "";
+        String known = base(facts, disk.unchanged());
+        String base = disk.writesWorked() == Evidence.YES || known.isEmpty() ? known : ExportName.REWRITE;
         MirrorRecord is = record.role() == Role.PRIMARY ? facts.ended() : record;
         boolean whole = is.sync() == Sync.REPLICATING || is.sync() == Sync.CLEAN;
         Target offer = ExportName.target(next, request.address(), request.newSession(), base);

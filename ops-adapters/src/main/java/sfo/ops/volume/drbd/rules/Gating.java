@@ -1,0 +1,47 @@
+package sfo.ops.volume.drbd.rules;
+
+import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
+import sfo.protocol.model.MirrorState.Role;
+
+/**
+ * Pauses a primary's next resync before DRBD can start it, so that the agent can first check what it will overwrite. The
+ * marker tells this pause from an operator's.
+ *
+ * @param requested whether the agent is about to cause a resync, or has yet to check what a verification has marked
+ */
+public record Gating(boolean requested) implements Rule {
+    /** Lets the resync begin. */
+    public static final Rule OPEN = Gating::open;
+
+    @Override
+    public Decision decide(DrbdFacts facts) {
+        Decision decision = Decision.keep(facts);
+        if (facts.status().isEmpty() || !facts.isManaged()) {
+            return decision;
+        }
+        DrbdStatus now = facts.status().get();
+        boolean closed = facts.has(Marker.UNSCREENED);
+        if (now.isPrimary() && now.isConsistent() && (requested || mayResyncUnasked(now))) {
+            // A reboot clears the kernel's flag, but not the marker.
+            return decision.set(Marker.UNSCREENED).runIf(requested || !closed, Command.PAUSE_SYNC);
+        }
+        boolean source = facts.record().role() == Role.PRIMARY && now.isConsistent();
+        return closed && (now.isEqual() || !source) ? open(facts) : decision;
+    }
+
+    /** A frozen primary is left alone, because clients wait for it. */
+    private static boolean mayResyncUnasked(DrbdStatus now) {
+        return now.isVerifying()
+                || now.isPeerDetached()
+                || (now.connection() == Connection.CONNECTING && !now.frozen());
+    }
+
+    private static Decision open(DrbdFacts facts) {
+        return Decision.keep(facts).run(Command.RESUME_SYNC).clear(Marker.UNSCREENED);
+    }
+
+    /** Whether a resync waits for the check. */
+    public static boolean holds(DrbdStatus now, boolean marked) {
+        return marked && now.isPrimary() && now.replication() == DrbdStatus.Replication.PAUSED_SOURCE;
+    }
+}
