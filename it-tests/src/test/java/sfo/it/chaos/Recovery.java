@@ -27,6 +27,9 @@ final class Recovery implements AutoCloseable {
     private static final Pattern ADVICE = Pattern.compile(
             "(?:on ([ab]),? run: )?sfo ((?:resume|resolve|failover|move|undo|cdp \\w+) demo[\\w/]*(?: --[\\w-]+(?: [ab]\\b)?)*)");
 
+    /** Findings that need no action before the next fault. Those about blocks stay for a week. */
+    private static final Set<String> HARMLESS = Set.of("NFS-GRACE", "BLOCKS-REPAIRED", "BLOCKS-OVERWRITTEN");
+
     private final Cluster cluster;
     private final Injector injector;
     private final History history;
@@ -58,7 +61,7 @@ final class Recovery implements AutoCloseable {
 
     private boolean isHealthy(Status status) {
         return Set.of("NORMAL", "FAILED_OVER", "STANDING_BY").contains(status.state())
-                && reasons(status).stream().allMatch("NFS-GRACE"::equals)
+                && reasons(status).stream().allMatch(HARMLESS::contains)
                 && status.membersUp() == cluster.nodes().size();
     }
 

@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +59,14 @@ record FileNames(LocalCopy copy) {
         } catch (IOException e) {
             throw new HostException("cannot search " + root + ": " + e, e);
         }
+    }
+
+    /** Leaves out free space and metadata on btrfs, which can tell that without a search. */
+    Set<Long> possiblyUsed(Set<Long> offsets) throws HostException {
+        Optional<Btrfs> btrfs = offsets.isEmpty() ? Optional.empty() : Btrfs.on(copy.disk());
+        return btrfs.isEmpty()
+                ? Set.copyOf(offsets)
+                : resolve(btrfs.get(), offsets).stream().map(Use::at).collect(Collectors.toSet());
     }
 
     static List<String> names(List<Use> uses) {

@@ -86,7 +86,7 @@ record PoolRepair(VolumeRepair volume, String pool) {
         } catch (HostException e) {
             guard.check();
             LOG.warn("Cannot check pool {} before its resync: {}", pool, e.getMessage());
-            volume.log().addUnchecked("its checksums could not be read: " + e.getMessage());
+            volume.log().addUnchecked("its checksums could not be read: " + e.getMessage(), List.of());
             return List.of();
         }
     }

@@ -121,8 +121,8 @@ public record RepairLog(LocalCopy copy) {
     }
 
     /** Records that a resync overwrites blocks that were neither checked nor saved. */
-    void addUnchecked(String why) throws HostException {
-        add(new Event(Instant.now(), false, why, 0, List.of()));
+    void addUnchecked(String why, List<String> files) throws HostException {
+        add(new Event(Instant.now(), false, why, 0, files));
     }
 
     /** The events as rows of {@code sfo history}. */
@@ -195,7 +195,8 @@ public record RepairLog(LocalCopy copy) {
         String at = " at " + event.at.truncatedTo(ChronoUnit.SECONDS);
         if (event.blocks == 0) {
             return "a resync of volume " + copy.name() + at
-                    + " overwrote blocks of the replica without a check, because " + event.place;
+                    + " overwrote blocks of the replica without a check, because " + event.place
+                    + affected(event.files);
         }
         return (event.repair
                         ? "repaired " + blocks + " on " + event.place + " from the other copy, most recently" + at

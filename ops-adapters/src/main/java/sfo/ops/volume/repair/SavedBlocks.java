@@ -45,6 +45,10 @@ final class SavedBlocks {
     private final Optional<Instant> behindSince;
     private final Path directory;
     private final List<Long> saved = new ArrayList<>();
+    /** The blocks for which the data directory had no room. */
+    private final List<Long> unsaved = new ArrayList<>();
+
+    private String writeError = "";
     private int pieces;
     /** Why further blocks are overwritten without being saved. */
     private Optional<String> ended = Optional.empty();
@@ -78,20 +82,30 @@ final class SavedBlocks {
                 Map<Long, byte[]> again = differing(piece);
                 differing.entrySet().removeIf(it -> !Arrays.equals(it.getValue(), again.get(it.getKey())));
             }
-            append(differing);
-            if (++pieces >= MOST_PIECES || saved.size() >= MOST_BLOCKS) {
+            differing.keySet().retainAll(new FileNames(volume.copy()).possiblyUsed(differing.keySet()));
+            store(differing);
+            if (++pieces >= MOST_PIECES || saved.size() + unsaved.size() >= MOST_BLOCKS) {
                 ended = Optional.of("the limit of saved blocks was reached at byte " + piece.end());
                 if (behindSince.isEmpty()) {
-                    volume.log().addUnchecked(ended.get());
+                    volume.log().addUnchecked(ended.get(), List.of());
                 }
             }
-        } catch (Replica.Unsupported | IOException e) {
-            // Neither cause ends soon, and a mirror that cannot resync is the greater danger.
+        } catch (Replica.Unsupported e) {
+            // A mirror that cannot resync until the upgrade is the greater danger.
             ended = Optional.of(String.valueOf(e.getMessage()));
-            if (e instanceof IOException) {
-                volume.log().addUnchecked(ended.get());
-            }
         }
+    }
+
+    private void store(Map<Long, byte[]> blocks) throws HostException {
+        try {
+            if (unsaved.isEmpty()) {
+                append(blocks);
+                return;
+            }
+        } catch (IOException e) {
+            writeError = "they could not be saved: " + e.getMessage();
+        }
+        unsaved.addAll(blocks.keySet());
     }
 
     /** Leaves out zeros, which are what the replica has where the primary has written for the first time. */
@@ -158,6 +172,9 @@ final class SavedBlocks {
     void report() throws HostException {
         String name = volume.copy().name();
         ended.ifPresent(why -> LOG.warn("Not every overwritten block of volume {} was saved: {}", name, why));
+        if (!unsaved.isEmpty()) {
+            reportUnsaved();
+        }
         if (saved.isEmpty()) {
             return;
         }
@@ -200,6 +217,22 @@ final class SavedBlocks {
                                     .map(use -> use.file().toString())
                                     .distinct()
                                     .toList()));
+        }
+    }
+
+    private void reportUnsaved() throws HostException {
+        LOG.warn(
+                "Blocks of volume {} were overwritten, although {}",
+                volume.copy().name(),
+                writeError);
+        List<String> files = volume.copy().backing().volume().hasPool()
+                ? List.of()
+                : FileNames.names(new FileNames(volume.copy())
+                        .of(unsaved).stream()
+                                .filter(use -> !wasWritten(use.file()))
+                                .toList());
+        if (!files.isEmpty()) {
+            volume.log().addUnchecked(writeError, files);
         }
     }
 

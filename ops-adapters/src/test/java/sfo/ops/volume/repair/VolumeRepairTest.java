@@ -330,6 +330,29 @@ class VolumeRepairTest extends Sandbox {
     }
 
     @Test
+    void namesTheFilesWhoseBlocksDoNotFitIntoTheDataDirectory() throws Exception {
+        serve("ext4");
+        write();
+        rot(image, marked);
+        sh("mount --mkdir -t tmpfs -o size=1M none tank.overwritten");
+        atEnd(() -> sh("umount tank.overwritten"));
+        screen(Optional.of(Instant.now()));
+        assertThat(findings()).isEmpty();
+        screen(Optional.empty());
+        assertThat(findings()).startsWith("BLOCKS-OVERWRITTEN").contains("nearly full", "files: " + photo);
+    }
+
+    @Test
+    void savesNoFreeSpaceOfBtrfs() throws Exception {
+        serve("btrfs");
+        write();
+        marked = volume.bytes() - 4096;
+        rot(other, marked);
+        screen(Optional.empty());
+        assertThat(dir.resolve("tank.overwritten")).doesNotExist();
+    }
+
+    @Test
     void olderPeerDoesNotBlockAComparisonWithoutChecksums() throws Exception {
         serve("ext4");
         write();
