@@ -192,13 +192,13 @@ class AutoIT extends Scenario {
                 truncate -s 200M disk; mkfs.btrfs -q disk; mount -o loop disk %s
                 """.formatted(ssh, streams));
         String configureClient = "mount --bind " + ssh + "/client /etc/ssh/ssh_config";
+        String create = "auto create demo files --sync --at @monthly --path data --to root@10.77.0.12:" + files;
+        assertThat(a.sfo.refused("DESTINATION-UNUSABLE", create).out()).contains("from a");
         a.sh(configureClient);
-        String create = "auto create demo files --sync --at @monthly --to root@10.77.0.12:" + files;
-        assertThat(a.sfo.refused("DESTINATION-UNUSABLE", create).out())
-                .contains("from b")
+        assertThat(a.sfo.must(create).out())
+                .contains("DESTINATION-UNUSABLE", "from b")
                 .doesNotContain("from a");
         b.sh(configureClient);
-        createMonthly("files --sync --path data --to root@10.77.0.12:" + files);
         createMonthly("stream --sync --keep 2 --to btrfs://root@10.77.0.12" + streams);
 
         assertThat(b.sfo.check().codes()).doesNotContain("DESTINATION-UNUSABLE", "COPY-KEEPS-NOTHING");

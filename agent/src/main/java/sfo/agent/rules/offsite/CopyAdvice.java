@@ -87,17 +87,20 @@ public final class CopyAdvice {
     }
 
     /**
-     * What the members' surveys say about their access to a new service's destination. A failed test of a remote one
-     * blocks. That of a local one only warns, because a disk can be attached to just one appliance. So does a missing
-     * test, so that a service can be created while a member is down.
+     * What the members' surveys say about their access to a new service's destination. It blocks if the active appliance
+     * cannot reach a remote one. A standby's lack of access only warns, because copies until a failover are better than none.
      */
-    public static List<Reason> access(GroupDefinition group, AutoService service, List<Views.SurveyView> surveys) {
+    public static List<Reason> access(
+            GroupDefinition group, AutoService service, String active, List<Views.SurveyView> surveys) {
         boolean remote = Destination.parse(service.destination()).host().isPresent();
         return Stream.concat(
                         surveys.stream()
-                                .flatMap(survey -> survey.findings().stream())
-                                .filter(ReasonCode.DESTINATION_UNUSABLE::isOf)
-                                .map(reason -> remote ? reason.withWeight(Reason.Weight.BLOCKS) : reason),
+                                .flatMap(survey -> survey.findings().stream()
+                                        .filter(ReasonCode.DESTINATION_UNUSABLE::isOf)
+                                        .map(reason ->
+                                                remote && survey.appliance().equals(active)
+                                                        ? reason.withWeight(Reason.Weight.BLOCKS)
+                                                        : reason)),
                         group.members().stream()
                                 .filter(member -> surveys.stream()
                                         .noneMatch(survey -> survey.appliance().equals(member)

@@ -161,17 +161,20 @@ class CopyRulesTest {
     }
 
     @Test
-    void onlyAFailedTestOfARemoteDestinationBlocks() {
+    void onlyTheActiveAppliancesFailedTestOfARemoteDestinationBlocks() {
         AutoService remote = sync("tank", "", "v:/b");
         Views.SurveyView denied =
                 survey(Feature.supported()).withFindings(List.of(ReasonCode.DESTINATION_UNUSABLE.warns("denied", "")));
-        assertThat(CopyAdvice.access(GROUP, remote, List.of(denied)))
+        assertThat(CopyAdvice.access(GROUP, remote, "b", List.of(denied)))
                 .extracting(Reason::weight)
                 .containsExactly(Reason.Weight.BLOCKS, Reason.Weight.WARNS);
-        assertThat(CopyAdvice.access(GROUP, sync("tank", "", "/b"), List.of(denied)))
+        assertThat(CopyAdvice.access(GROUP, remote, "a", List.of(denied)))
                 .extracting(Reason::weight)
                 .containsExactly(Reason.Weight.WARNS, Reason.Weight.WARNS);
-        assertThat(CopyAdvice.access(GROUP, remote, List.of(survey(List.of()))))
+        assertThat(CopyAdvice.access(GROUP, sync("tank", "", "/b"), "b", List.of(denied)))
+                .extracting(Reason::weight)
+                .containsExactly(Reason.Weight.WARNS, Reason.Weight.WARNS);
+        assertThat(CopyAdvice.access(GROUP, remote, "b", List.of(survey(List.of()))))
                 .extracting(Reason::weight)
                 .containsExactly(Reason.Weight.WARNS, Reason.Weight.WARNS);
     }

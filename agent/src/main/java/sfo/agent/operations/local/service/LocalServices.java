@@ -83,7 +83,7 @@ public final class LocalServices implements ServiceOperations {
                         false,
                         Optional.of(group.withServices(List.of(service))),
                         true))
-                .thenApply(surveys -> CopyAdvice.access(group, service, surveys))
+                .thenApply(surveys -> CopyAdvice.access(group, service, access.self(), surveys))
                 .thenCompose(found -> found.stream().anyMatch(reason -> reason.weight() == Reason.Weight.BLOCKS)
                         ? CompletableFuture.completedFuture(Answer.refused(
                                 "Every member needs access to " + service.destination() + ". No changes were made.",
