@@ -5,7 +5,9 @@ import static java.util.Objects.requireNonNull;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import akka.persistence.testkit.PersistenceTestKitPlugin;
+import akka.persistence.testkit.ProcessingSuccess;
 import akka.persistence.testkit.javadsl.PersistenceTestKit;
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -71,6 +73,10 @@ final class InProcessAgents implements AutoCloseable {
     private final Map<String, ReplicaChecksums> checksums = new ConcurrentHashMap<>();
 
     InProcessAgents(Path folder) throws Exception {
+        this(folder, ConfigFactory.empty());
+    }
+
+    InProcessAgents(Path folder, Config settings) throws Exception {
         this.folder = folder;
         this.world = World.at(folder.resolve("world"));
         for (String appliance : new String[] {"a", "b"}) {
@@ -78,7 +84,7 @@ final class InProcessAgents implements AutoCloseable {
                     appliance,
                     ActorTestKit.create(
                             "agent-" + appliance,
-                            PersistenceTestKitPlugin.config()
+                            settings.withFallback(PersistenceTestKitPlugin.config())
                                     .withFallback(ConfigFactory.parseString("akka.loglevel = WARNING"))
                                     .withFallback(ConfigFactory.parseResources("serialization.conf"))
                                     .withFallback(ConfigFactory.defaultReference())
@@ -214,6 +220,42 @@ final class InProcessAgents implements AutoCloseable {
     /** Makes the next journal writes of one of the appliance's actors fail. */
     void failJournal(String appliance, String persistenceId, int times) {
         PersistenceTestKit.create(kit(appliance).system()).failNextNPersisted(persistenceId, times);
+    }
+
+    /** A journal that answers no request for some actors until it is closed. */
+    record Stall(CompletableFuture<Boolean> reached, CompletableFuture<Boolean> ended) implements AutoCloseable {
+        void awaitReached() {
+            reached.orTimeout(60, TimeUnit.SECONDS).join();
+        }
+
+        @Override
+        public void close() {
+            ended.complete(true);
+        }
+    }
+
+    Stall stallJournal(String appliance, Predicate<String> persistenceId) {
+        Stall stall = new Stall(new CompletableFuture<>(), new CompletableFuture<>());
+        PersistenceTestKit.create(kit(appliance).system()).withPolicy((id, operation) -> {
+            if (persistenceId.test(id)) {
+                stall.reached.complete(true);
+                stall.ended.orTimeout(60, TimeUnit.SECONDS).join();
+            }
+            return ProcessingSuccess.getInstance();
+        });
+        return stall;
+    }
+
+    void tell(String appliance, Object message) {
+        agent(appliance).tell(message);
+    }
+
+    /** With one thread for all actors, waits until each has had many turns. */
+    void awaitIdle(String appliance) {
+        for (int turn = 0; turn < 10_000; turn++) {
+            CompletableFuture.runAsync(() -> {}, kit(appliance).system().executionContext())
+                    .join();
+        }
     }
 
     private void count() {
