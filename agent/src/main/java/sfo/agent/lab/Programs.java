@@ -101,7 +101,8 @@ public final class Programs {
         List<String> more = new ArrayList<>(List.of(
                 "-Xms26m",
                 "-Xmn6m",
-                "-Xmx96m",
+                "-Xmx192m",
+                "-XX:+ExitOnOutOfMemoryError",
                 "-XX:MinHeapFreeRatio=25",
                 "-XX:MaxHeapFreeRatio=35",
                 "-XX:+IgnoreUnrecognizedVMOptions",

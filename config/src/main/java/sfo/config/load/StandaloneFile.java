@@ -36,6 +36,11 @@ public final class StandaloneFile {
     public static final int MAX_MEBIBYTES = 2;
 
     private static final int MAX_DEPTH = 20;
+
+    /** The parser needs about 150 bytes of the heap for each. This leaves over 100 for each share of the largest group. */
+    private static final int MAX_PIECES = 450_000;
+
+    private static final Pattern PIECE = Pattern.compile("(?s)\\w++|[ \\t]++|.");
     /** Quoted text, a comment, or one of the tokens that {@link #checkTokens} looks at. */
     private static final Pattern TOKEN = Pattern.compile(
             "(?<key>\"[\\w-]++\"|[\\w-]++)[ \\t]*+[=:]|\"\"\"(?s:.*?)\"\"\"|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|(?:#|//).*+"
@@ -59,6 +64,14 @@ public final class StandaloneFile {
     /** Reads from a string instead of a file. {@code file} is the name to show in error messages. */
     public static <T> T read(Path file, String text, Function<Section, T> read) {
         StandaloneFile reader = new StandaloneFile(file);
+        if (PIECE.matcher(text).results().skip(MAX_PIECES).findAny().isPresent()) {
+            throw reader.error(
+                    0,
+                    "file",
+                    file.toString(),
+                    "at most " + MAX_PIECES
+                            + " words, spaces and punctuation marks; divide the shares among several groups");
+        }
         reader.checkTokens(text);
         reader.throwProblems();
         T result = read.apply(new Section(file, "", reader.parse(text).root(), reader.problems));
@@ -139,12 +152,15 @@ public final class StandaloneFile {
 
     private Config parse(String text) {
         try {
-            return ConfigFactory.parseString(
-                    text,
-                    ConfigParseOptions.defaults()
-                            .setSyntax(ConfigSyntax.CONF)
-                            .setOriginDescription(file.toString())
-                            .setIncluder(new NoIncludes(text)));
+            // The heap has room for one parser.
+            synchronized (StandaloneFile.class) {
+                return ConfigFactory.parseString(
+                        text,
+                        ConfigParseOptions.defaults()
+                                .setSyntax(ConfigSyntax.CONF)
+                                .setOriginDescription(file.toString())
+                                .setIncluder(new NoIncludes(text)));
+            }
         } catch (ConfigException e) {
             int line = Optional.ofNullable(e.origin())
                     .map(ConfigOrigin::lineNumber)
