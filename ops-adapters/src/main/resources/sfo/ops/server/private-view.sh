@@ -59,5 +59,7 @@ mount -n -a -T "$mounts"
 { read -r pattern </proc/sys/kernel/core_pattern; } 2>/dev/null || :
 # shellcheck disable=SC3045  # dash, bash and BusyBox have this option
 case ${pattern:-} in [/\|@]*) ;; *) ulimit -c 0 ;; esac
+# The agent's protection from the OOM killer must not extend to a server that leaks.
+echo 0 2>/dev/null >/proc/self/oom_score_adj || :
 echo $$ >"$begun"
 exec "$@"
