@@ -27,6 +27,8 @@ record Webhook(URI url) implements Channel {
             connection.setReadTimeout((int) LIMIT.toMillis());
             connection.setInstanceFollowRedirects(false);
             connection.setRequestProperty("Content-Type", "application/json");
+            // Discord refuses requests without a name of their own.
+            connection.setRequestProperty("User-Agent", "simple-failover");
             if (url.getUserInfo() != null) {
                 connection.setRequestProperty(
                         "Authorization",
