@@ -25,6 +25,7 @@ record DrbdFailureHandler(DrbdVolume side, Volume volume) {
     /**
      * On DRBD 8.4 the script must never wait for drbdsetup. A command can hold the kernel's netlink lock while it waits for
      * the thread that waits for this script. So the status comes from /proc, and all commands run in the background.
+     * Without {@code --data}, the sync of uutils would flush every file system, including the one that waits for this script.
      */
     private static final String SCRIPT = """
             status() {
@@ -34,7 +35,7 @@ record DrbdFailureHandler(DrbdVolume side, Volume volume) {
                     echo "resource name:$resource role:${ro#ro:} connection:${cs#cs:} peer-disk:${ds#*/}"
                 done <"$driver"
             }
-            mark() { echo "$2" >"$1" && sync "$1" "${1%/*}"; }
+            mark() { echo "$2" >"$1" && sync --data "$1" "${1%/*}"; }
             same_link() {
                 [ -s "$link" ] || return
                 while read -r socket; do grep -qsF "$socket" /proc/net/tcp /proc/net/tcp6 || return; done <"$link"
