@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import sfo.agent.failover.StartPreflight;
+import sfo.agent.membership.PeerPorts;
 import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.FenceRules;
@@ -56,7 +57,7 @@ final class HostFindings {
     /**
      * @param served whether this appliance is the active one
      * @param owner the appliance with the group's claim; empty if this one knows of none
-     * @param destinations whether to test the destinations of the enabled auto-services
+     * @param destinations whether to open connections to the peers' ports, and to the destinations of the enabled auto-services
      */
     CompletionStage<List<Reason>> of(
             GroupDefinition group,
@@ -97,7 +98,13 @@ final class HostFindings {
                         () -> served ? around.host().probeServers(group, call) : List.of(),
                         () -> served ? around.host().unusable(group, call) : List.of())
                 .map(around.runner()::blocking);
-        Stream<CompletableFuture<List<Reason>>> quick = Stream.concat(probes, comparison)
+        Stream<CompletionStage<List<Reason>>> ports = around.settings().peers().stream()
+                .filter(peer -> destinations && group.hasVoter(peer.appliance()))
+                .map(peer ->
+                        new PeerPorts(around.settings(), peer, around.host().probe()))
+                .map(peer -> around.runner().waiting(() -> peer.findings(call)));
+        Stream<CompletableFuture<List<Reason>>> quick = Stream.of(probes, comparison, ports)
+                .flatMap(Function.identity())
                 .map(probe -> probe.toCompletableFuture()
                         .completeOnTimeout(incomplete("a probe timed out"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                         .exceptionally(e -> incomplete(Failures.why(e))));

@@ -72,6 +72,7 @@ class PartitionsIT extends Scenario {
         b.output("nft", Cut.AGENT_PORTS.rules);
         awaitUnreachable();
         assertThat(refusedFailover().codes()).contains("PEER-ALIVE", "ADDRESS-ANSWERS");
+        assertThat(a.sfo.check().out()).contains("PORT-BLOCKED", "ufw allow from " + a.address());
         healAndVerify();
     }
 

@@ -83,6 +83,11 @@ public enum ReasonCode {
             "`--fence` was given, but the peer has no fence device",
             "Configure one, or power the peer off manually",
             Weight.BLOCKS),
+    PORT_BLOCKED(
+            Area.LIVENESS,
+            "A peer answers pings, but no new connection to its agent",
+            "Open the [ports](../operate/network.md#ports) in the peer's firewall",
+            Weight.WARNS),
     PEER_ALIVE(
             Area.LIVENESS,
             "The peer still responds",
