@@ -2,6 +2,7 @@ package sfo.agent.boot;
 
 import akka.actor.typed.javadsl.ActorContext;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -34,6 +35,11 @@ final class ShutdownHandover implements Part {
     private static final Requests.Operator OPERATOR = new Requests.Operator(0, "system shutdown", "");
     /** The time limit for moving all groups. It leaves most of the unit's stop timeout for unmounting. */
     private static final Duration LIMIT = Duration.ofSeconds(90);
+
+    /** How long a refused move is repeated, for a standby that has just booted and is not ready yet. */
+    private static final Duration PATIENCE = Duration.ofSeconds(45);
+    /** How long it takes to notice that a standby's agent has started. */
+    private static final Duration NOTICE = Duration.ofSeconds(4);
 
     private final Host host;
     private final Function<AgentContext, Supplier<Operations>> operations;
@@ -69,6 +75,8 @@ final class ShutdownHandover implements Part {
 
     private static void handOver(Operations operations, Call call)
             throws ExecutionException, InterruptedException, TimeoutException {
+        Call patience = Call.within(PATIENCE);
+        Call notice = Call.within(NOTICE);
         Views.StatusView status = await(operations.appliance().status(), call);
         for (Views.GroupView view : status.groups()) {
             GroupDefinition group = view.definition();
@@ -76,8 +84,13 @@ final class ShutdownHandover implements Part {
                     .findFirst()
                     .filter(any -> view.servedHere() && group.autoFailover().isPresent());
             if (to.isPresent()) {
-                Answer answer =
-                        await(operations.moves().move(group.name(), to.get(), false, true, OPERATOR, news -> {}), call);
+                Answer answer = move(operations, group, to.get(), call);
+                while ((answer.exit() == ExitCode.REFUSED || answer.exit() == ExitCode.BUSY)
+                        && !patience.left().isZero()
+                        && (!notice.left().isZero() || isUp(operations, to.get(), call))) {
+                    Thread.sleep(500);
+                    answer = move(operations, group, to.get(), call);
+                }
                 if (answer.exit() == ExitCode.DONE) {
                     LOG.info("system shutdown: group {} has moved to {}", group.name(), to.get());
                 } else {
@@ -85,6 +98,20 @@ final class ShutdownHandover implements Part {
                 }
             }
         }
+    }
+
+    private static Answer move(Operations operations, GroupDefinition group, String to, Call call)
+            throws ExecutionException, InterruptedException, TimeoutException {
+        return await(operations.moves().move(group.name(), to, false, true, OPERATOR, news -> {}), call);
+    }
+
+    private static boolean isUp(Operations operations, String appliance, Call call)
+            throws ExecutionException, InterruptedException, TimeoutException {
+        return await(operations.appliance().status(), call).members().stream()
+                .anyMatch(member -> member.appliance().equals(appliance)
+                        && member.lastSeen()
+                                .filter(seen -> seen.plus(NOTICE).isAfter(Instant.now()))
+                                .isPresent());
     }
 
     private static <T> T await(CompletionStage<T> stage, Call call)
