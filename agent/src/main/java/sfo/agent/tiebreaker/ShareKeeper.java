@@ -23,6 +23,11 @@ public final class ShareKeeper implements AutoCloseable {
     private static final ExecutorService THREADS = DaemonThreads.pool("tiebreaker");
     private static final Duration RETRY = Duration.ofSeconds(3);
 
+    /** Windows locks an account after ten refused logins, and forgets them after ten minutes without one. */
+    private static final Duration FIRST_LOGIN_RETRY = Duration.ofMinutes(1);
+
+    private static final Duration LOGIN_RETRY = Duration.ofMinutes(30);
+
     private final Tiebreakers tiebreakers;
     private final Consumer<Input> member;
     private final AtomicBoolean watching = new AtomicBoolean();
@@ -34,6 +39,7 @@ public final class ShareKeeper implements AutoCloseable {
     private List<Tiebreaker> agreed = List.of();
     private Call pause = Call.within(Duration.ZERO);
     private String fault = "";
+    private boolean refused;
 
     public ShareKeeper(Tiebreakers tiebreakers, Consumer<Input> member) {
         this.tiebreakers = tiebreakers;
@@ -75,6 +81,7 @@ public final class ShareKeeper implements AutoCloseable {
             disconnect();
             current = newest;
             pause = Call.within(Duration.ZERO);
+            refused = false;
         }
         for (Tiebreaker left :
                 agreed.stream().filter(share -> !shares.contains(share)).toList()) {
@@ -96,13 +103,20 @@ public final class ShareKeeper implements AutoCloseable {
             ShareConnection open = connection.orElseThrow();
             ShareConnection.Listing listing = open.read();
             fault = "";
+            refused = false;
             return new Input.ShareObserved(share.id(), open.id(), listing.present(), listing.used(), "");
         } catch (HostException e) {
-            String text = String.valueOf(e.getMessage());
+            boolean login = e instanceof ShareConnection.LoginRefused;
+            String text = e.getMessage()
+                    + (login
+                            ? "; the login is repeated only every 30 minutes, or when you set --tiebreaker and --tiebreaker-credentials again"
+                            : "");
             if (!text.equals(fault)) {
                 LOG.warn("group {}: cannot use the tie-breaker {}: {}", group.name(), share.url(), text);
             }
-            pause = Call.within(fault.isEmpty() ? Duration.ZERO : RETRY);
+            Duration afterRefusal = refused ? LOGIN_RETRY : FIRST_LOGIN_RETRY;
+            pause = Call.within(login ? afterRefusal : fault.isEmpty() ? Duration.ZERO : RETRY);
+            refused |= login;
             fault = text;
             disconnect();
             return Input.ShareObserved.failed(share.id(), text);

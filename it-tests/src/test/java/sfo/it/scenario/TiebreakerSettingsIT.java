@@ -43,6 +43,7 @@ class TiebreakerSettingsIT extends Scenario {
             refuse(" --tiebreaker //" + nas.address + "/guest --tiebreaker-credentials " + wrong);
         }
         ShareServer other = new ShareServer(cluster, 21, "server max protocol = SMB2_10", "map to guest = never");
+        ShareServer strict = new ShareServer(cluster, 23, "map to guest = never");
         name(a, nas.address + " nas either");
         name(b, nas.address + " nas", other.address + " either");
         for (String share : List.of("nas/sfo", "either/guest", "a/s", "b/s", ADDRESS + "/s", "10.77.0.22/s")) {
@@ -55,6 +56,7 @@ class TiebreakerSettingsIT extends Scenario {
         for (String options : List.of(
                 " --tiebreaker \\\\nas\\guest",
                 nas.options("encrypted"),
+                " --tiebreaker //" + strict.address + "/guest",
                 " --tiebreaker //" + other.address + "/guest",
                 other.options("sfo"))) {
             a.sfo.must(SET + options + " --auto-failover on");
@@ -68,6 +70,16 @@ class TiebreakerSettingsIT extends Scenario {
                                 .toList(),
                 List.of("full", "full")::equals);
         assertSecretIsNotShown();
+
+        // The share can still be listed.
+        lan().sh("chattr +i " + other.directory() + "/sfo-*");
+        try {
+            cluster.members().forEach(member -> member.sfo.awaitReason("AUTO-FAILOVER-UNAVAILABLE"));
+        } finally {
+            lan().sh("chattr -i " + other.directory() + "/sfo-*");
+        }
+        cluster.awaitReady(a);
+
         a.sfo.must("group set demo -y --auto-failover off");
         a.sfo.must("group set demo -y --tiebreaker off --lease off");
         Wait.until("nothing remains on the share", other::files, List::isEmpty);

@@ -18,6 +18,15 @@ public interface ShareConnection extends AutoCloseable {
      */
     record Listing(List<String> present, List<String> used) {}
 
+    /** The server has refused the credentials. Repeating the login may lock the account. */
+    final class LoginRefused extends HostException {
+        private static final long serialVersionUID = 1L;
+
+        public LoginRefused(String message, Throwable cause) {
+            super(message, cause);
+        }
+    }
+
     interface Factory {
         ShareConnection open(InetAddress server, String group, Tiebreaker share, Optional<Login> login)
                 throws HostException;
@@ -30,7 +39,7 @@ public interface ShareConnection extends AutoCloseable {
     /** A random ID, under which the other connections find this one. */
     String id();
 
-    /** Also removes what connections have left that ended in a crash of the server. */
+    /** Every few seconds, also proves that a token could be created, and removes what ended connections have left. */
     Listing read() throws HostException;
 
     /** Creates the token's directory. Returns false if it exists. */

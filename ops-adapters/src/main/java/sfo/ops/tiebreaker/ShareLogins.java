@@ -18,7 +18,8 @@ import sfo.protocol.peer.TiebreakerRequest.Login;
 
 /** Reads and stores the credentials of tie-breakers, in the format of mount.cifs and smbclient. No error quotes them. */
 public record ShareLogins(Path directory) {
-    private static final Pattern LINE = Pattern.compile("(?is)\\s*(user(?:name)?|pass(?:word)?|dom(?:ain)?)\\s*=(.*)");
+    private static final Pattern LINE =
+            Pattern.compile("(?is)\\s*(user(?:name)?|pass(?:word)?|dom(?:ain)?|workgroup)\\s*=(.*)");
     private static final String EXPECTED =
             "expected the lines username=NAME and password=SECRET, and optionally domain=NAME";
 
@@ -30,7 +31,10 @@ public record ShareLogins(Path directory) {
             Matcher entry = LINE.matcher(line);
             boolean valid = entry.matches()
                     ? values.put(
-                                    entry.group(1).toLowerCase(Locale.ROOT).charAt(0),
+                                    entry.group(1)
+                                            .toLowerCase(Locale.ROOT)
+                                            .replace("workgroup", "domain")
+                                            .charAt(0),
                                     entry.group(2).strip())
                             == null
                     : line.isBlank() || line.strip().startsWith("#");

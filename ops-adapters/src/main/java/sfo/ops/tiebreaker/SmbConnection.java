@@ -4,7 +4,7 @@ import com.hierynomus.msdtyp.AccessMask;
 import com.hierynomus.mserref.NtStatus;
 import com.hierynomus.msfscc.fileinformation.FileNamesInformation;
 import com.hierynomus.mssmb2.SMB2CreateDisposition;
-import com.hierynomus.mssmb2.SMB2CreateOptions;
+import com.hierynomus.mssmb2.SMB2Dialect;
 import com.hierynomus.mssmb2.SMB2ShareAccess;
 import com.hierynomus.mssmb2.SMBApiException;
 import com.hierynomus.smbj.SMBClient;
@@ -17,10 +17,12 @@ import com.hierynomus.smbj.share.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -28,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Tiebreaker;
 import sfo.protocol.peer.TiebreakerRequest.Login;
@@ -46,6 +49,23 @@ public final class SmbConnection implements ShareConnection {
 
     private static final String MARKER = "connection-";
     private static final String TOKEN = "token-";
+    private static final String TRIAL = "trial-";
+    private static final Duration TRIAL_INTERVAL = Duration.ofSeconds(15);
+
+    /** By NTSTATUS, because the library has no names for most of them. */
+    private static final Map<Long, String> LOGIN_REFUSALS = Map.of(
+            0xC000006DL, "the server refused the user or the password",
+            0xC0000071L, "the user's password has expired",
+            0xC0000072L, "the user's account is disabled",
+            0xC0000193L, "the user's account has expired",
+            0xC0000224L, "the user must change the password",
+            0xC0000234L, "the user's account is locked",
+            0xC0000418L, "the server does not allow NTLM, which the agent needs to log in");
+
+    private static final Map<Long, String> WRITE_REFUSALS = Map.of(
+            0xC0000044L, "the user's quota is used up",
+            0xC000007FL, "the share is full",
+            0xC00000A2L, "the share is read-only");
     private static final String DFS =
             "it is part of a DFS namespace or of a cluster, so more than one server may answer; name a plain share on one server";
 
@@ -56,19 +76,21 @@ public final class SmbConnection implements ShareConnection {
     private final String directory;
     private final File marker;
     private volatile boolean failed;
+    private Call untilTrial = Call.within(Duration.ZERO);
 
     private SmbConnection(Connection connection, DiskShare share, String directory) {
         this.connection = connection;
         this.share = share;
         this.directory = directory;
         unless(() -> share.mkdir(directory), NtStatus.STATUS_OBJECT_NAME_COLLISION);
+        // Not deleted on close, because some versions of ksmbd would then refuse it without a sharing violation.
         this.marker = share.openFile(
                 path(MARKER + id),
-                EnumSet.of(AccessMask.FILE_WRITE_DATA, AccessMask.DELETE),
+                EnumSet.of(AccessMask.FILE_WRITE_DATA),
                 null,
                 EnumSet.noneOf(SMB2ShareAccess.class),
                 SMB2CreateDisposition.FILE_CREATE,
-                EnumSet.of(SMB2CreateOptions.FILE_DELETE_ON_CLOSE));
+                null);
     }
 
     /** Servers admit guests in different ways: as the user Guest, or without a user. */
@@ -101,6 +123,10 @@ public final class SmbConnection implements ShareConnection {
                 .withDfsEnabled(false)
                 .withBufferSize(64 << 10)
                 .withTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        if (user.isAnonymous()) {
+            // The library crashes when it derives the keys of SMB 3 for such a session.
+            config.withDialects(SMB2Dialect.SMB_2_1, SMB2Dialect.SMB_2_0_2);
+        }
         String directory = (where.directory().isEmpty() ? "" : where.directory().replace('/', '\\') + "\\") + "sfo-"
                 + group + "-" + where.id();
         try {
@@ -119,6 +145,11 @@ public final class SmbConnection implements ShareConnection {
                 throw e;
             }
         } catch (IOException | RuntimeException e) {
+            if (!where.guest()
+                    && e instanceof SMBApiException refusal
+                    && LOGIN_REFUSALS.containsKey(refusal.getStatusCode())) {
+                throw new LoginRefused(describe(e), e);
+            }
             throw new HostException(describe(e), e);
         }
     }
@@ -129,12 +160,20 @@ public final class SmbConnection implements ShareConnection {
         }
         if (error instanceof SMBApiException refusal) {
             return switch (refusal.getStatus()) {
-                case STATUS_LOGON_FAILURE -> "the server refused the user or the password";
-                case STATUS_ACCESS_DENIED -> "access is denied: the share is read-only, or needs other credentials";
+                case STATUS_ACCESS_DENIED ->
+                    "access is denied: the share is read-only, needs other credentials, or requires AES-256, which the agent lacks";
+                case STATUS_INVALID_PARAMETER ->
+                    "the server rejected the request; if it requires signing with GMAC, also allow CMAC";
                 case STATUS_BAD_NETWORK_NAME -> "the server has no such share, or only a DFS referral of that name";
                 case STATUS_OBJECT_PATH_NOT_FOUND, STATUS_OBJECT_NAME_NOT_FOUND -> "the directory does not exist";
                 case STATUS_PATH_NOT_COVERED -> DFS;
-                default -> "the server answered %s (0x%08x)".formatted(refusal.getStatus(), refusal.getStatusCode());
+                default ->
+                    LOGIN_REFUSALS.getOrDefault(
+                            refusal.getStatusCode(),
+                            WRITE_REFUSALS.getOrDefault(
+                                    refusal.getStatusCode(),
+                                    "the server answered %s (0x%08x)"
+                                            .formatted(refusal.getStatus(), refusal.getStatusCode())));
             };
         }
         if (error instanceof TimeoutException) {
@@ -190,7 +229,8 @@ public final class SmbConnection implements ShareConnection {
             if (!markers.contains(id)) {
                 throw new HostException("files were removed from the directory " + directory);
             }
-            present.retainAll(markers);
+            boolean due = untilTrial.left().isZero();
+            present.retainAll(due ? List.of() : markers);
             for (String other : markers) {
                 if (!other.equals(id)
                         && !present.contains(other)
@@ -198,10 +238,23 @@ public final class SmbConnection implements ShareConnection {
                     present.add(other);
                 }
             }
+            if (due) {
+                tryCreating(after(TRIAL, names));
+            }
             return new Listing(List.copyOf(present), after(TOKEN, names));
         } catch (RuntimeException e) {
             throw fail(e);
         }
+    }
+
+    /** A share that is full or has become read-only can still be listed. */
+    private void tryCreating(List<String> leftovers) {
+        leftovers.stream()
+                .filter(other -> !present.contains(other))
+                .forEach(other -> delete(() -> share.rmdir(path(TRIAL + other), false)));
+        share.mkdir(path(TRIAL + id));
+        delete(() -> share.rmdir(path(TRIAL + id), false));
+        untilTrial = Call.within(TRIAL_INTERVAL);
     }
 
     private static List<String> after(String prefix, List<String> names) {
@@ -236,6 +289,7 @@ public final class SmbConnection implements ShareConnection {
             try {
                 if (!failed) {
                     marker.close();
+                    delete(() -> share.rm(path(MARKER + id)));
                     unless(() -> share.rmdir(directory, false), NtStatus.STATUS_DIRECTORY_NOT_EMPTY);
                 }
             } finally {

@@ -27,6 +27,7 @@ class ShareLoginsTest {
             strings = {
                 "username=sfo\npassword=s3 =#\u00e4\ndomain=HOME\n",
                 "\uFEFF# The NAS\r\n\r\nUsername = sfo \r\nDomain = HOME\r\nPassword = s3 =#\u00e4",
+                "username=sfo\npassword=s3 =#\u00e4\nworkgroup=HOME\n",
                 "user=HOME\\sfo\npass=s3 =#\u00e4 \n"
             })
     void readsTheFilesOfMountAndSmbclient(String text) throws Exception {
