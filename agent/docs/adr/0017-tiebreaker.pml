@@ -121,6 +121,9 @@ end:
     :: d_step { SPARE(1) -> renew(me) }
 
     :: d_step { OWNS(me) && serving[me] && won[me] -> bound[me] = false; assert(!serving[peer] || claim[peer] < claim[me] && bound[peer]) }
+    /* The peer has lost its connection or is shutting down, and has said so. */
+    :: d_step { OWNS(me) && serving[me] && bound[me] && claim[peer] == claim[me] && !serving[peer] && SPARE(1) ->
+            renew(peer); theirs[me] = 0; disarm(me); lateOrdered = lateOrdered && lateTo != me; bound[me] = false }
     :: d_step { !bound[me] && !won[me] -> bound[me] = true }
     :: d_step { OWNS(me) && serving[me] && !bound[me] -> current[me] = false; behind[peer] = true }
     :: d_step { serving[me] && bound[me] && claim[peer] == claim[me] && behind[peer] && lateTo == 2 ->

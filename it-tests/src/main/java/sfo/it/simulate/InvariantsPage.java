@@ -84,6 +84,8 @@ final class InvariantsPage {
 
                 Seeds from 11,000,000,000 on run such schedules on a pair with a tie-breaker. Its share is slow, restarts, forgets, loses
                 replies, or is unreachable or another server for one member. The group also changes to a witness and back.
+                Each schedule ends with one of twelve faults, such as a one-way cut or a shutdown without the share. The pair must then be served
+                without a command.
 
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active

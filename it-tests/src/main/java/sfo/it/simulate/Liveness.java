@@ -47,7 +47,7 @@ final class Liveness {
         return active.filter(any -> ready);
     }
 
-    /** A pair with a tie-breaker survives the loss of either member, and its active appliance wins a partition. */
+    /** A pair with a tie-breaker survives every {@link PairFault}. */
     static void checkPair(World world, long seed) {
         Group group = world.groups.get(0);
         Optional<Participant> found = protectedActive(world, group);
@@ -61,16 +61,17 @@ final class Liveness {
             throw new World.Violation("bounded", "used tokens remain on the share");
         }
         Participant active = found.get();
-        int choice = (int) (seed / 16 % 4);
-        switch (choice) {
-            case 0 -> active.node.powerCut();
-            case 1 -> world.network.isolate(active.number, world.nodes.size());
-            case 2 -> world.nodes.get(1 - active.number).powerCut();
-            default -> world.network.cutApart(0, 1);
-        }
+        PairFault fault = PairFault.values()[(int) (seed / 16 % PairFault.values().length)];
+        fault.inject(
+                world,
+                active,
+                group.participants()
+                        .filter(it -> !it.equals(active))
+                        .findFirst()
+                        .orElseThrow());
         world.runUntil(world.now() + 15_000);
-        awaitService(world, group, "the loss of a member");
-        if (choice >= 2 && !active.isOpen()) {
+        awaitService(world, group, fault.name());
+        if (fault.mustStayOnTheActiveAppliance() && !active.isOpen()) {
             throw new World.Violation("liveness", active.name + " has lost the group to its standby");
         }
         world.attended = false;

@@ -62,7 +62,11 @@ final class SimulatedShare {
     }
 
     void inject(Participant member, int number) {
-        Fault fault = List.of(Fault.values()).get(number % Fault.values().length);
+        inject(member, List.of(Fault.values()).get(number % Fault.values().length), number);
+    }
+
+    /** @param number the fault's length, in fifths of a second */
+    void inject(Participant member, Fault fault, int number) {
         long until = world.now() + 200L * number;
         world.log("the share, for " + member.name + ": " + fault);
         faultsUntil.put(member.name + fault, until);

@@ -105,6 +105,10 @@ class TiebreakerIT extends Scenario {
             a.sfo.must("share create demo more --nfs --volume tank --client 10.77.0.0/24");
             a.sfo.whenReady("move demo --to b");
         });
+        survive("a shutdown of the standby without the share", b, () -> {
+            nas.cutPower();
+            shutDown(a);
+        });
         writer.assertNothingLost();
     }
 

@@ -18,7 +18,11 @@ class ShortSimulationTest {
                 World.FIRST_WITH_HEALTH_FAULTS,
                 World.FIRST_WITH_ADMINISTRATOR,
                 World.FIRST_WITH_ORDERLY_STOPS,
-                World.FIRST_WITH_TIEBREAKER
+                World.FIRST_WITH_TIEBREAKER,
+                // These end with a shutdown while the share hangs, and with one-way cuts.
+                World.FIRST_WITH_TIEBREAKER + 32,
+                World.FIRST_WITH_TIEBREAKER + 128,
+                World.FIRST_WITH_TIEBREAKER + 160
             })
     void theInvariantsHold(long firstSeed) {
         assertThat(Simulation.search(new Rules(), firstSeed, 5, new Tally()).flatMap(Simulation.Result::violation))

@@ -3,6 +3,7 @@ package sfo.agent.rules.group;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Terms;
+import sfo.protocol.peer.GroupMessage.Beat;
 
 /** What a tie-breaker means for a group's quorum (ADR 0017). */
 public final class TiebreakerRules {
@@ -17,6 +18,15 @@ public final class TiebreakerRules {
     /** Whether the tie-breaker can be won. It cannot while the quorum settings change. */
     public static boolean isInForce(GroupDefinition group) {
         return group.tiebreaker().isPresent() && group.former().isEmpty();
+    }
+
+    /** Whether the sender has lost its connection to the share, or is shutting down and so starts no failover. */
+    public static boolean cannotWin(Beat beat) {
+        return beat.shuttingDown()
+                || beat.ticket()
+                        .filter(ticket ->
+                                ticket.offered().isEmpty() && !ticket.fault().isEmpty())
+                        .isPresent();
     }
 
     /** Whether the active appliance needs no vote. While it is unbound it offers no ticket, so its peer cannot win. */

@@ -2,6 +2,7 @@ package sfo.agent.rules.member;
 
 import java.util.List;
 import java.util.Optional;
+import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Link;
 import sfo.agent.rules.member.core.MemberEffect;
@@ -59,8 +60,13 @@ record OrderlyStop(
                 && context.exists()
                 && liveness.heartbeat(context.claim().appliance())
                         .filter(owner -> isStandbyOf(owner.from(), context.self())
-                                && owner.mirrors().stream().anyMatch(this::wouldStall))
+                                && (owner.mirrors().stream().anyMatch(this::wouldStall) || needsGoodbye(owner)))
                         .isPresent();
+    }
+
+    /** The active appliance of a pair with a tie-breaker may have no token, and then relies on hearing of this shutdown. */
+    private boolean needsGoodbye(Beat owner) {
+        return owner.leased() && TiebreakerRules.isInForce(context.definition());
     }
 
     private boolean isStandbyOf(String active, String member) {

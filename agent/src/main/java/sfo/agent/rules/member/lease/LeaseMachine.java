@@ -100,17 +100,19 @@ public final class LeaseMachine {
     }
 
     /**
-     * With a tie-breaker, an unbound owner does not depend on its peer again until that answers promptly and has tried to
-     * reach the share. Until they have a new token, the loss of the peer would stop the clients.
+     * With a tie-breaker, an unbound owner does not depend on its peer again until that answers promptly and offers a
+     * ticket. Until they have a new token, the loss of the peer would stop the clients.
      */
     private boolean staysUnbound(long confirmedAt) {
         return TiebreakerRules.letsActiveDecide(context.journal())
                 && (context.isPast(confirmedAt
                                 + LeaseRules.patience(context.definition()).toNanos() / 2)
                         || liveness.heartbeats().stream()
-                                .flatMap(beat -> beat.ticket().stream())
-                                .anyMatch(ticket -> ticket.offered().isEmpty()
-                                        && ticket.fault().isEmpty()));
+                                .anyMatch(beat -> beat.shuttingDown()
+                                        || beat.ticket()
+                                                .filter(ticket ->
+                                                        ticket.offered().isEmpty())
+                                                .isPresent()));
     }
 
     /**

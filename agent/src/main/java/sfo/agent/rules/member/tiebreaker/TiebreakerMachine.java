@@ -36,6 +36,8 @@ import sfo.protocol.peer.GroupMessage.Propose.Basis;
  *   <li>A member that may serve without the lease offers no ticket.
  *   <li>Before it takes a token, a member has stored the peer's claim, definition and replica record, has no handover open,
  *       and has found the peer's connection on its own server.
+ *   <li>The active appliance also goes on alone if its peer says that it cannot win, in answer to a heartbeat that was sent
+ *       after the peer's last ticket was echoed.
  * </ol>
  */
 public final class TiebreakerMachine {
@@ -143,11 +145,19 @@ public final class TiebreakerMachine {
         TokenState before = state;
         liveness.answeredAt(beat).filter(at -> at - answeredAt > 0).ifPresent(at -> answeredAt = at);
         peerIdle = GroupRules.leavesNothingBehind(context.journal(), beat);
+        // A heartbeat with an earlier ticket cannot quote one that was sent from here after the last change.
+        boolean ordered = liveness.acknowledges(beat, changedAt);
+        boolean ours = context.ownsClaim() && beat.claim().equals(context.claim());
+        if (state == TokenState.WON && ours && !ordered) {
+            // The peer may not hear this member, and would then never echo another ticket.
+            return;
+        }
         if (state == TokenState.WON || state == TokenState.LOST) {
             renewTicket();
         }
-        // A heartbeat with an earlier ticket cannot quote one that was sent from here after the last change.
-        boolean ordered = liveness.acknowledges(beat, changedAt);
+        if (ordered && ours && !giving && mayGoOnWithout(beat)) {
+            lease.unbind();
+        }
         String offered = beat.ticket().map(Ticket::offered).orElse("");
         boolean changes = !offered.equals(theirs) && (ordered || !theirs.isEmpty());
         if (changes) {
@@ -162,6 +172,19 @@ public final class TiebreakerMachine {
         if (changes || state != before) {
             context.raise(new Signal.HeartbeatDue());
         }
+    }
+
+    /** Rule 6. The peer needs a new ticket to win again, and gets no token while this member is unbound (rule 4). */
+    private boolean mayGoOnWithout(Beat beat) {
+        return TiebreakerRules.cannotWin(beat)
+                && beat.standingBy()
+                && !beat.abstains()
+                && liveness.isFresh(beat)
+                && beat.definitionVersion() == context.journal().version()
+                && context.isActive()
+                && context.operation().isIdle()
+                && !context.journal().abstains()
+                && context.journal().conflict().isEmpty();
     }
 
     private void arm(Beat beat, boolean giving) {
@@ -237,6 +260,7 @@ public final class TiebreakerMachine {
         if (state() == TokenState.TRYING && result.request().token().equals(token())) {
             String error = result.request().claim().equals(context.claim()) ? result.error() : context.claimedBy();
             state = error.isEmpty() ? TokenState.WON : TokenState.LOST;
+            changedAt = error.isEmpty() ? context.now().nanos() : changedAt;
             context.warn("group " + context.group() + ": " + context.self()
                     + (error.isEmpty() ? " has won the tie-breaker" : " has not won the tie-breaker: " + error));
         }
