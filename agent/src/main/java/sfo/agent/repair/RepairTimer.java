@@ -26,7 +26,7 @@ import sfo.protocol.model.Volume;
  */
 public final class RepairTimer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RepairTimer.class);
-    private static final Duration TICK = Duration.ofSeconds(1);
+    private static final Duration TICK = Duration.ofSeconds(3);
     /** The pause after a failed screening, because each attempt reads both disks. */
     private static final Duration RETRY = Duration.ofSeconds(20);
 
