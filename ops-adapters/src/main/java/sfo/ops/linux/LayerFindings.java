@@ -104,7 +104,8 @@ final class LayerFindings {
         layers.degraded()
                 .forEach(flaw -> found.add(ReasonCode.RAID_DEGRADED.warns(
                         "below " + subject + ", " + flaw.text(),
-                        "replace the disk; to find it, on " + self + ", run: " + flaw.command())));
+                        (flaw.passing() ? "wait for it; to see the progress" : "replace the disk; to find it") + ", on "
+                                + self + ", run: " + flaw.command())));
         layers.unflushed()
                 .forEach(flaw -> found.add(ReasonCode.FLUSHES_DISABLED.warns(
                         "a power cut can lose acknowledged writes to " + subject + ", because " + flaw.text(),

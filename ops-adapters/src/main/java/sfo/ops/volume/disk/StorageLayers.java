@@ -31,8 +31,15 @@ public final class StorageLayers {
 
     private static final Pattern POOL_DEVICE = Pattern.compile("(?m)^\\t {2,}(\\S+)");
 
-    /** @param command shows the details, or corrects the setting */
-    public record Flaw(String text, String command) {}
+    /**
+     * @param command shows the details, or corrects the setting
+     * @param passing whether the flaw ends by itself
+     */
+    public record Flaw(String text, String command, boolean passing) {
+        Flaw(String text, String command) {
+            this(text, command, false);
+        }
+    }
 
     private final Exec exec;
     private final Zfs zfs;
@@ -104,7 +111,11 @@ public final class StorageLayers {
         }
         String name = name(device);
         String missing = read(device.resolve("md/degraded"));
-        if (missing.matches("[1-9]\\d*")) {
+        // A new RAID 5 is built as a degraded array that recovers.
+        if (missing.equals("1") && read(device.resolve("md/sync_action")).equals("recover")) {
+            degraded.add(new Flaw(
+                    "the array /dev/" + name + " is still filling one of its disks", "cat /proc/mdstat", true));
+        } else if (missing.matches("[1-9]\\d*")) {
             degraded.add(new Flaw(
                     "the array /dev/" + name + " lacks " + missing + " of its "
                             + read(device.resolve("md/raid_disks")).split(" ", 2)[0] + " disks",

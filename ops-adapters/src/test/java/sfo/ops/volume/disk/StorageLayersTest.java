@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.ZfsDaemon;
@@ -43,6 +45,16 @@ class StorageLayersTest extends Sandbox {
         StorageLayers layers = layers(new Zfs(EXEC, List.of()));
         layers.visit(path);
         return layers.degraded();
+    }
+
+    /** A directory stands in for the array's entry in sysfs. */
+    @ParameterizedTest
+    @CsvSource({"1,recover,true", "1,idle,false", "2,recover,false"})
+    void anArrayThatIsBeingBuiltNeedsNoNewDisk(int missing, String action, boolean passing) throws Exception {
+        sh("mkdir -p md0/md; cd md0/md; echo $0 >degraded; echo $1 >sync_action; echo 4 >raid_disks", missing, action);
+        StorageLayers layers = layers(new Zfs(EXEC, List.of()));
+        layers.visitDevice(dir.resolve("md0"));
+        assertThat(layers.degraded()).extracting(StorageLayers.Flaw::passing).containsExactly(passing);
     }
 
     @Test
