@@ -12,6 +12,7 @@ import sfo.ops.api.HostException;
 /** Native code from {@code src/main/c}. It runs from memory, because a directory may be full or mounted noexec. */
 public final class Bundled {
     public static final Bundled BACKING_GUARD = new Bundled("backing-guard");
+    public static final Bundled DISK_IO = new Bundled("disk-io");
     public static final Bundled FLUSH_TIME = new Bundled("flush-time");
     public static final Bundled LOG_LIMIT = new Bundled("log-limit");
     public static final Bundled VOLUME_PROBE = new Bundled("volume-probe");

@@ -5,10 +5,13 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
 import sfo.ops.exec.ProcFs;
@@ -100,9 +103,7 @@ public final class DiskProbe {
 
     /** Reads the first block, bypassing the page cache. */
     public Optional<Fault> read(Volume volume) throws HostException {
-        read.start(
-                Duration.ZERO,
-                () -> error("dd", "if=" + path, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none"));
+        read.start(Duration.ZERO, () -> error("read", "0", "4096"));
         return outcome(volume, read, "reads", READ_WAIT);
     }
 
@@ -112,7 +113,7 @@ public final class DiskProbe {
         if (fault.isPresent()) {
             return fault;
         }
-        flush.start(Duration.ZERO, () -> error("sync", "--data", path.toString()));
+        flush.start(Duration.ZERO, () -> error("flush"));
         return outcome(volume, flush, "writes", flushWait);
     }
 
@@ -127,11 +128,12 @@ public final class DiskProbe {
                 .map(error -> fault(volume, "fails " + requests + ": " + error, false));
     }
 
-    private String error(String... command) {
+    private String error(String verb, String... range) {
         try {
-            Exec.Output output = exec.run(Call.within(READ_LIMIT), command);
-            boolean unsupported = output.err().contains("Invalid argument");
-            return output.ok() || unsupported ? "" : cause(output);
+            List<String> argv = new ArrayList<>(List.of(Bundled.DISK_IO.path(), verb, path.toString()));
+            argv.addAll(List.of(range));
+            Exec.Output output = exec.run(Call.within(READ_LIMIT), argv, "");
+            return output.ok() ? "" : cause(output);
         } catch (HostException e) {
             return String.valueOf(e.getMessage());
         }

@@ -14,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
@@ -108,11 +109,13 @@ public final class DiskErrors {
 
     private boolean read(Path disk, long from, long count, long size) {
         try {
-            Exec.Output output = dd(disk, from, count, "direct");
-            if (output.err().contains("Invalid argument")) {
-                // Retry without direct I/O, which the backing's file system does not support.
-                output = dd(disk, from, count, "nocache");
-            }
+            Exec.Output output = exec.run(
+                    Call.within(READ_LIMIT),
+                    Bundled.DISK_IO.path(),
+                    "read",
+                    disk.toString(),
+                    String.valueOf(from << 20),
+                    String.valueOf(count << 20));
             if (output.ok()) {
                 onRead(disk, count, size);
                 return true;
@@ -122,19 +125,6 @@ public final class DiskErrors {
             record(disk, Failure.READ, String.valueOf(e.getMessage()));
         }
         return false;
-    }
-
-    private Exec.Output dd(Path disk, long from, long count, String flag) throws HostException {
-        return exec.run(
-                Call.within(READ_LIMIT),
-                "dd",
-                "if=" + disk,
-                "of=/dev/null",
-                "bs=1M",
-                "skip=" + from,
-                "count=" + count,
-                "iflag=fullblock," + flag,
-                "status=none");
     }
 
     private synchronized void onRead(Path disk, long count, long size) {

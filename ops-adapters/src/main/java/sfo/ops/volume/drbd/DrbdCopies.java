@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.PointInTimeCopy;
@@ -71,13 +72,10 @@ final class DrbdCopies {
             });
             exec.tell(
                     call,
-                    "dd",
-                    "if=" + device,
-                    "of=" + image.path(),
-                    "bs=1M",
-                    "iflag=direct",
-                    "conv=sparse,notrunc",
-                    "status=none");
+                    Bundled.DISK_IO.path(),
+                    "copy",
+                    device.toString(),
+                    image.path().toString());
             abandon(call);
         }
 

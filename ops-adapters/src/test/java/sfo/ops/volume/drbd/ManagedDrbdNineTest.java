@@ -82,9 +82,7 @@ class ManagedDrbdNineTest extends Sandbox {
             commands.add(translated.strip());
             return List.of("printf", "%s", argv.contains("--dry-run") ? translated : "");
         }
-        return List.of("dd", "od").contains(argv.get(0))
-                ? argv
-                : List.of("printf", "%s", argv.contains("events2") ? status : "");
+        return argv.contains("hex") ? argv : List.of("printf", "%s", argv.contains("events2") ? status : "");
     }
 
     private String dryRun(List<String> arguments) {

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 
@@ -27,18 +28,10 @@ public record DrbdSuperblock(long currentUuid, Optional<Integer> nodeId) {
 
     /** Empty if the disk does not end with DRBD's metadata. */
     public static Optional<DrbdSuperblock> read(Exec exec, Backing disk, Call call) throws HostException {
-        Exec.Output dump = exec.pipe(
-                call,
-                List.of(
-                        "dd",
-                        "if=" + disk.path(),
-                        "bs=" + BLOCK,
-                        "skip=" + (disk.bytes() / BLOCK - 1),
-                        "count=1",
-                        "iflag=direct",
-                        "status=none"),
-                List.of("od", "-An", "-v", "-tx1"));
-        ByteBuffer block = ByteBuffer.wrap(HexFormat.of().parseHex(dump.out().replaceAll("\\s", "")));
+        String last = String.valueOf((disk.bytes() / BLOCK - 1) * BLOCK);
+        Exec.Output dump =
+                exec.run(call, Bundled.DISK_IO.path(), "hex", disk.path().toString(), last, String.valueOf(BLOCK));
+        ByteBuffer block = ByteBuffer.wrap(HexFormat.of().parseHex(dump.out().strip()));
         if (block.capacity() < BLOCK) {
             throw new HostException(
                     "cannot read the end of " + disk.path() + ": " + dump.err().strip());
