@@ -270,6 +270,11 @@ public enum ReasonCode {
             "A shared disk has the volume's file system, but another WWID than on the active appliance",
             "Present the same disk to every member. If the array replicates it, use `--accept-loss`",
             Weight.LOSSY),
+    DRBD_HANDLER_OFF(
+            Area.STORAGE,
+            "The DRBD module runs no handler, so a [failed disk](../storage/drbd.md#a-failed-disk) is not recorded",
+            "Set the module parameter `usermode_helper` to `/sbin/drbdadm`",
+            Weight.WARNS),
     DRBD_MAY_STALL(
             Area.STORAGE,
             "DRBD's `ko-count`, `fencing` or `quorum` lets a hung or lost replica stop writes indefinitely",

@@ -1,8 +1,10 @@
 package sfo.ops.volume.drbd;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import sfo.ops.volume.drbd.kernel.DrbdPeer;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -10,7 +12,19 @@ import sfo.protocol.model.Volume;
 
 /** Reports DRBD settings that can lose or stall writes. */
 final class DrbdFindings {
+    static final Path HELPER = Path.of("/sys/module/drbd/parameters/usermode_helper");
+
     private DrbdFindings() {}
+
+    /** @param helper the content of {@link #HELPER}; empty if the module is not loaded */
+    static Optional<Reason> handlerOff(String group, Volume volume, String helper) {
+        return volume.managedDrbd().isPresent() && helper.strip().equals("disabled")
+                ? Optional.of(ReasonCode.DRBD_HANDLER_OFF.warns(
+                        "the DRBD module runs no handler, so after a disk failure, volume " + group + "/"
+                                + volume.name() + " can be served with old data",
+                        "remove usermode_helper from /etc/modprobe.d, then run: printf /sbin/drbdadm >" + HELPER))
+                : Optional.empty();
+    }
 
     static List<Reason> of(String group, Volume volume, DrbdSettings settings) {
         String resource = DrbdVolume.resource(volume);

@@ -264,6 +264,11 @@ final class DrbdVolume {
         try {
             protection.finding(volume).ifPresent(reasons::add);
             tunnel.finding(volume).ifPresent(reasons::add);
+            DrbdFindings.handlerOff(
+                            file.group,
+                            volume,
+                            DrbdFiles.read(DrbdFindings.HELPER).orElse(""))
+                    .ifPresent(reasons::add);
             reasons.addAll(DrbdFindings.of(file.group, volume, configured(volume, call)));
             Optional<DrbdStatus> now = status(volume, call);
             if (now.isPresent()) {
@@ -478,6 +483,12 @@ final class DrbdVolume {
     void discardOwnWrites(Volume volume, DrbdStatus now, Call call) throws HostException {
         hangUp(volume, now, call);
         publish(volume);
+        if (volume.managedDrbd().isPresent() && files().isVersion9()) {
+            // DRBD 9 would connect with the address and the secret of the earlier peer.
+            for (String step : List.of("del-peer", "new-peer", "peer-device-options", "new-path")) {
+                admin(volume, call, step);
+            }
+        }
         adminReplica(volume, call, "connect", "--discard-my-data");
         discarding = true;
     }

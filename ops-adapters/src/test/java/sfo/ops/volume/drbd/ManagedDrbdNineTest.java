@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Samples;
 import sfo.ops.Sandbox;
@@ -131,6 +132,30 @@ class ManagedDrbdNineTest extends Sandbox {
         mirror.targetBegins("g1", volume, CLAIM, target.withNodeId(0), call());
         assertThat(commands).anyMatch(command -> command.contains("create-md"));
         assertThat(dryRun(List.of("up", "all"))).contains("new-resource sfo-g1.tank 1");
+    }
+
+    @Test
+    void aFormerPrimaryDiscardsItsWritesAtTheAddressOfItsNewPeer() throws Exception {
+        attachedAs(0, Role.SECONDARY);
+        status = STATUS.formatted("Secondary", "StandAlone");
+        peerAddress = "127.0.0.3";
+        side.discardOwnWrites(volume, side.status(volume, call()).orElseThrow(), call());
+        assertThat(String.join("\n", commands))
+                .containsSubsequence(
+                        "del-peer",
+                        "new-peer",
+                        "--shared-secret",
+                        "new-path",
+                        peerAddress,
+                        "connect",
+                        "--discard-my-data");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"disabled,true", "/sbin/drbdadm,false"})
+    void aModuleThatRunsNoHandlerIsReported(String helper, boolean reported) {
+        assertThat(DrbdFindings.handlerOff("g1", volume, helper + "\n").isPresent())
+                .isEqualTo(reported);
     }
 
     @Test
