@@ -20,7 +20,9 @@ import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 
+@HostTest
 class DrbdHealthTest {
     private static DrbdStatus standby(Disk disk) {
         return new DrbdStatus(
