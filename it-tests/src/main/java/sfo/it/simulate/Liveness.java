@@ -2,6 +2,7 @@ package sfo.it.simulate;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.model.AutoFailover;
@@ -61,7 +62,8 @@ final class Liveness {
             throw new World.Violation("bounded", "used tokens remain on the share");
         }
         Participant active = found.get();
-        PairFault fault = PairFault.values()[(int) (seed / 16 % PairFault.values().length)];
+        List<PairFault> faults = List.of(PairFault.values());
+        PairFault fault = faults.get((int) (seed / 16 % faults.size()));
         fault.inject(
                 world,
                 active,
