@@ -17,7 +17,7 @@ import java.util.Random;
 public final class RottingFiles {
     private static final int BLOCK = 4096;
 
-    private record Stored(byte[] content, long offset) {}
+    private record Stored(String content, long offset) {}
 
     private final Cluster cluster;
     private final Map<String, Stored> files = new LinkedHashMap<>();
@@ -36,7 +36,7 @@ public final class RottingFiles {
         byte[] content = text.getBytes(StandardCharsets.US_ASCII);
         active.sh("printf %s '" + text + "' >" + path + "; sync -f " + path);
         long offset = Wait.until("the disk has " + path, () -> find(active, content), found -> found >= 0);
-        files.put(path, new Stored(content, offset));
+        files.put(path, new Stored(text, offset));
         cluster.members().forEach(member -> Wait.until(member + " has " + path, () -> isIntact(member, path)));
         return path;
     }
@@ -74,7 +74,7 @@ public final class RottingFiles {
     /** Reads the file through the file system, and past the page cache if the appliance has a kernel of its own. */
     public boolean isReadable(Node active, String path) {
         return active.sh("dd if=%s iflag=nocache count=0 status=none; cat %<s || :".formatted(path))
-                .contains(new String(stored(path).content, StandardCharsets.US_ASCII));
+                .contains(stored(path).content);
     }
 
     private boolean isIntact(Node member, String path) {
@@ -82,7 +82,7 @@ public final class RottingFiles {
             byte[] block = new byte[BLOCK];
             platter.seek(stored(path).offset);
             platter.readFully(block);
-            return Arrays.equals(block, stored(path).content);
+            return Arrays.equals(block, stored(path).content.getBytes(StandardCharsets.US_ASCII));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
