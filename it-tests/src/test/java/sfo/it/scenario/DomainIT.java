@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import sfo.agent.lab.HostDump;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Switch;
 import sfo.it.cluster.Wait;
 import sfo.it.cluster.client.StockClients;
 import sfo.it.harness.Reply;
@@ -86,9 +87,38 @@ class DomainIT extends Scenario {
         a.sh("ip -n sfo-demo route del unreachable " + CONTROLLER);
         assertThat(HostDump.differences(before, b.dump())).isEmpty();
         assertThat(filesContaining(cluster, ADMIN)).allMatch(file -> file.startsWith("controller/"));
+        onlyDomainUsersNeedTheController();
+
         b.sfo.must("share set demo staff --read", "CORP\\carol,CORP\\Guest");
         a.sfo.must("domain leave demo -y");
         assertThat(smbAs("alice%" + ALICE, "off", "ls")).contains("NT_STATUS_");
+    }
+
+    private void onlyDomainUsersNeedTheController() throws IOException {
+        Path password = secretFile(cluster.folder().resolve("dave"), BOB);
+        a.sfo.client("user add demo dave --password " + password);
+        a.sfo.must("share create demo own --smb --write dave");
+        a.sfo.must("share create demo open --smb --guest");
+        long generation = a.sfo.status().generation();
+        lan().drop(a, "p0client", Switch.ANY);
+        for (int round = 0; round < 2; round++) {
+            assertThat(fromLaptop("open", "put /etc/hosts his", "visitor%x")).isEmpty();
+            assertThat(fromLaptop("own", "put /etc/hosts his", "dave%" + BOB)).isEmpty();
+            assertThat(fromLaptop("own", "ls", "dave%wrong")).contains("NT_STATUS_LOGON_FAILURE");
+            assertThat(fromLaptop("own", "ls", "visitor%x")).contains(DENIED);
+            a.sfo.awaitReason("DOMAIN-UNAVAILABLE");
+        }
+        lan().heal(a);
+        aliceWrites("controller-back");
+        a.sfo.await("the controller is back", status -> !status.codes().contains("DOMAIN-UNAVAILABLE"));
+        assertThat(a.sfo.status().generation()).isEqualTo(generation);
+    }
+
+    /** The controller runs on the clients' host, so this client runs on the switch. Returns its errors. */
+    private String fromLaptop(String share, String commands, String user) {
+        return lan().sh(
+                        "smbclient -s /dev/null --use-kerberos=off -U LAPTOP/%s //%s/%s -c '%s' 2>&1 | grep NT_STATUS || :"
+                                .formatted(user, ADDRESS, share, commands));
     }
 
     /** Alice's colleague changes her file, the reader only reads it, and another user of the domain stays out. */
@@ -111,7 +141,8 @@ class DomainIT extends Scenario {
 
     private void startController() throws IOException {
         Path home = Files.createDirectory(cluster.folder().resolve("controller"));
-        String script = """
+        String script =
+                """
                 cd "$0"
                 mount --bind "$0" /var/lib/samba
                 for own in /etc /var/cache /var/log; do mount -t tmpfs none $own/samba; done
@@ -155,9 +186,11 @@ class DomainIT extends Scenario {
 
     /** Connects to the name that the group has registered in the domain's DNS. */
     private String smbAs(String user, String kerberos, String commands) {
-        return client().sh("""
+        return client().sh(
+                        """
                 KRB5_CONFIG=%s/controller/private/krb5.conf smbclient -s /dev/null --realm=CORP.TEST -W CORP \\
                     -U %s --use-kerberos=%s //demo.corp.test/staff -c '%s' 2>&1 || true
-                """.formatted(cluster.folder(), user, kerberos, commands));
+                """
+                                .formatted(cluster.folder(), user, kerberos, commands));
     }
 }

@@ -75,6 +75,7 @@ import sfo.ops.share.nfs.NfsDrain;
 import sfo.ops.share.nfs.NfsFindings;
 import sfo.ops.share.nfs.NfsGrace;
 import sfo.ops.share.nfs.NfsServerAdapter;
+import sfo.ops.share.smb.ControllerWatch;
 import sfo.ops.share.smb.DomainMember;
 import sfo.ops.share.smb.InstalledModules;
 import sfo.ops.share.smb.PersistentHandles;
@@ -135,6 +136,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
     private final LayerFindings layers;
     private final SelfTests selfTests;
     private final GroupServers servers;
+    private final ControllerWatch controllers;
     private final Adapter<Resource.NfsServer> kernelNfs;
     private final KernelIscsiAdapter kernelIscsi;
     private final DomainMember domains;
@@ -183,6 +185,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         layers = new LayerFindings(exec, mirror, settings.appliance());
         selfTests = new SelfTests(exec, settings.appliance(), settings.data(), settings.run(), Bundled::read);
         servers = selfTests.servers();
+        controllers = new ControllerWatch(exec, servers);
         restores = new RestoreGuards(exec, servers, settings.run().resolve("restore"), this::mountPoint);
         kernelNfs = new KernelNfsAdapter(exec, servers);
         kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));
@@ -532,13 +535,14 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         found.addAll(lunFiles.keepReserved(group, call));
         found.addAll(NfsFindings.ofServer(servers, group.name()));
         found.addAll(new ServerFindings(servers).edits(group.name()));
-        mounts(group)
-                .forEach((volume, root) -> VolumeRestores.unfinished(group.name(), volume, Path.of(root))
-                        .ifPresent(found::add));
-        group.volumes()
-                .forEach(volume -> volumeSnapshots
-                        .spaceWarning(group.name(), volume.name())
-                        .ifPresent(found::add));
+        group.domain()
+                .flatMap(domain -> controllers.finding(group.name(), domain))
+                .ifPresent(found::add);
+        mounts(group).forEach((volume, root) -> VolumeRestores.unfinished(group.name(), volume, Path.of(root))
+                .ifPresent(found::add));
+        group.volumes().forEach(volume -> volumeSnapshots
+                .spaceWarning(group.name(), volume.name())
+                .ifPresent(found::add));
         for (String unit : group.units()) {
             units.outage(group.name(), unit, call).ifPresent(found::add);
             units.waiting(group.name(), unit).ifPresent(found::add);
@@ -620,9 +624,8 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
 
     private Map<String, String> mounts(GroupDefinition group) {
         return group.volumes().stream()
-                .collect(Collectors.toMap(
-                        Volume::name,
-                        volume -> mountPoint(group.name(), volume.name()).toString()));
+                .collect(Collectors.toMap(Volume::name, volume -> mountPoint(group.name(), volume.name())
+                        .toString()));
     }
 
     @Override

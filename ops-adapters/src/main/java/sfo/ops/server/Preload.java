@@ -22,6 +22,7 @@ public enum Preload {
     LINUX_HANDLES("linux-handles.so"),
     WHOLE_LISTINGS("whole-listings.so"),
     GUARD_SHARES("guard-shares.so"),
+    ABSENT_CONTROLLER("absent-controller.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
     GANESHA_RECOVERY("ganesha-recovery.so"),
     GANESHA_ACCESS("ganesha-access.so"),

@@ -85,7 +85,7 @@ public enum ReasonCode {
             Weight.BLOCKS),
     PORT_BLOCKED(
             Area.LIVENESS,
-            "A peer answers pings, but no new connection to its agent",
+            "A peer answers pings, but no new connection to its agent or to a mirror's port",
             "Open the [ports](../operate/network.md#ports) in the peer's firewall",
             Weight.WARNS),
     PEER_ALIVE(
@@ -572,6 +572,11 @@ public enum ReasonCode {
             Area.HOST,
             "NFS-Ganesha runs without the library that [enforces POSIX ACLs](../shares/nfs-locks.md#posix-acls) and hides the agent's directories",
             "Restart the server with `sfo move`. If AppArmor or SELinux confines it, allow `/run/ganesha-access.so` first",
+            Weight.WARNS),
+    DOMAIN_UNAVAILABLE(
+            Area.HOST,
+            "The SMB server cannot use a [domain controller](../shares/smb.md#active-directory)",
+            "Start a controller, or join again if the group's account was deleted",
             Weight.WARNS),
     NFS_GRACE(
             Area.HOST,

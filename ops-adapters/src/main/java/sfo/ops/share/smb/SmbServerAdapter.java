@@ -263,7 +263,10 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         List<Preload> libraries = new ArrayList<>(
                 List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES, Preload.WHOLE_LISTINGS, Preload.GUARD_SHARES));
         List<String> command = new ArrayList<>(pinModules(server, config));
-        command.addAll(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
+        if (DomainMember.isOne(config)) {
+            command.addAll(DomainMember.script(servers, server, "serve"));
+            libraries.add(Preload.ABSENT_CONTROLLER);
+        }
         if (config.contains(PersistentHandles.GLOBAL)) {
             PersistentHandles.linkDatabases(server, resource);
 
