@@ -13,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.volume.DiskProbe;
@@ -147,15 +148,7 @@ final class VolumeWatch {
         }
         // First rewrite a block to test that the disk accepts writes. The file system checker would mistake write
         // errors for damage.
-        Exec.Output rewrite = exec.run(
-                call,
-                "dd",
-                "if=" + disk,
-                "of=" + disk,
-                "bs=4096",
-                "count=1",
-                "conv=notrunc,nocreat,fsync",
-                "status=none");
+        Exec.Output rewrite = exec.run(call, Bundled.DISK_IO.path(), "rewrite", disk.toString());
         Optional<String> report =
                 rewrite.ok() ? checker.safeCheck(group, volume, call) : Optional.of(DiskProbe.cause(rewrite));
         if (report.isPresent()) {

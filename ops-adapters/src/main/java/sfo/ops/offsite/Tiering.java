@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns.Moved;
@@ -30,8 +30,6 @@ import sfo.protocol.model.Destination;
 
 /** Implements auto-tier: selects files, archives them and removes them from the volume. */
 public final class Tiering {
-    private static final Pattern GONE =
-            Pattern.compile(": (No such file or directory|Not a directory|Too many levels of symbolic links)$");
 
     private final Exec exec;
     private final Place place;
@@ -193,9 +191,16 @@ public final class Tiering {
      */
     private void flush(Set<String> directories, Call call) throws HostException {
         Exec.Output output = exec.run(
-                call, List.of("xargs", "--null", "--no-run-if-empty", "sync", "--"), String.join("\0", directories));
-        boolean onlyRemoved = !output.err().isBlank() && output.err().lines().allMatch(GONE.asPredicate());
-        if (!output.ok() && !onlyRemoved) {
+                call,
+                List.of("xargs", "--null", "--no-run-if-empty", "sync", "--data", "--"),
+                String.join("\0", directories));
+        if (output.ok()) {
+            return;
+        }
+        Set<String> remaining = new HashSet<>(directories);
+        if (remaining.removeIf(directory -> !Files.isDirectory(Path.of(directory)))) {
+            flush(remaining, call);
+        } else {
             throw Rsync.failure("sync", output);
         }
     }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import sfo.ops.volume.disk.DeviceId;
 import sfo.protocol.control.DeviceCounters;
 
 /**
@@ -24,10 +25,8 @@ public record BlockStat(long requests, long millis, long sectors, long inFlight)
     public static Optional<Path> directory(Path path) {
         try {
             long device = (long) Files.getAttribute(path, Files.isRegularFile(path) ? "unix:dev" : "unix:rdev");
-            // Split the device number into major and minor, as encoded by makedev(3).
-            long major = ((device >> 8) & 0xfff) | ((device >> 32) & 0xfffff000L);
-            long minor = (device & 0xff) | ((device >> 12) & 0xffffff00L);
-            return Optional.of(Path.of("/sys/dev/block", major + ":" + minor)).filter(Files::isDirectory);
+            return Optional.of(Path.of("/sys/dev/block", DeviceId.numbers(device)))
+                    .filter(Files::isDirectory);
         } catch (IOException noDevice) {
             return Optional.empty();
         }

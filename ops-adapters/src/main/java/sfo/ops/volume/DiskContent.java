@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Volume;
 
@@ -24,7 +25,7 @@ public record DiskContent(String type, String uuid, String label) {
         if (!Files.isRegularFile(device)) {
             // Drop the device's cached pages, which blkid would read. Writes by DRBD or by another host bypass that
             // cache.
-            exec.need(call, "dd", "if=" + device, "iflag=nocache", "count=0", "status=none");
+            exec.need(call, Bundled.DISK_IO.path(), "forget", device.toString());
         }
         List<String> argv = new ArrayList<>(List.of("blkid", "--probe", "-o", "export"));
         if (volume.drbd().isPresent()) {

@@ -77,7 +77,7 @@ start)
     /run/nfsd-recovery || {
         echo "nfsd-recovery has failed; grace periods will wait for all clients"
         rm -f "$SFO_NFS_STATE/nfs-holders" "$2/waits"
-        sync "$SFO_NFS_STATE"
+        sync --data "$SFO_NFS_STATE"
         nft delete table inet sfo_nfsd 2>/dev/null || : # It may be absent.
         rpc.nfsd
         : >"$2/ready"

@@ -84,12 +84,13 @@ class ArchiveTest {
     }
 
     private AutoService service(Kind kind, String transport) throws HostException {
-        String to = switch (transport) {
-            case "ssh" -> "localhost:" + dir + "/archive";
-            case "rrsync" -> "localhost:/archive";
-            case "daemon" -> "rsync://localhost/archive";
-            default -> dir + "/archive";
-        };
+        String to =
+                switch (transport) {
+                    case "ssh" -> "localhost:" + dir + "/archive";
+                    case "rrsync" -> "localhost:/archive";
+                    case "daemon" -> "rsync://localhost/archive";
+                    default -> dir + "/archive";
+                };
         return Services.let(
                 host().adapter(),
                 Services.of(
@@ -216,7 +217,7 @@ class ArchiveTest {
         script("sync", "echo 'Input/output error' >&2; exit 1");
         assertThatThrownBy(() -> tier(transport)).hasMessageContaining("Input/output error");
         assertThat(source).exists();
-        script("sync", "printf '%s\\n' \"$@\" | grep -vx -- -- >> " + dir + "/flushed");
+        script("sync", "printf '%s\\n' \"$@\" | grep -v '^--' >> " + dir + "/flushed");
         assertThat(tier(transport)).isEqualTo(1);
         assertThat(Files.readAllLines(dir.resolve("flushed")))
                 .map(Path::of)
@@ -344,13 +345,16 @@ class ArchiveTest {
     void checksumsMayTakeLongerThanTheTimeLimit() throws Exception {
         assumeTrue(Exec.find("strace").isPresent(), "needs strace");
         Path source = write("tank/scan", "new");
-        script("rsync", """
+        script(
+                "rsync",
+                """
                 case "$*" in *--checksum*)
                     for word; do shift; [ "$word" != --timeout=300 ] || word=--timeout=1; set -- "$@" "$word"; done
                     exec strace -o /dev/null -P %s -e inject=read:delay_enter=4s %2$s "$@";;
                 esac
                 exec %2$s "$@"
-                """.formatted(source, Exec.find("rsync").orElseThrow()));
+                """
+                        .formatted(source, Exec.find("rsync").orElseThrow()));
 
         assertThat(tier("local")).isEqualTo(1);
         assertThat(archived("scan")).hasContent("new");

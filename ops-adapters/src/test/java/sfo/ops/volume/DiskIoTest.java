@@ -41,6 +41,17 @@ class DiskIoTest extends Sandbox {
     }
 
     @Test
+    void movesTheEndOfAFileAndKeepsItsHoles() throws Exception {
+        sh("printf start >file; truncate -s 3M file; printf end >>file; cp file whole; : >moved");
+        diskIo("move", dir.resolve("file"), dir.resolve("moved"), 2 * MIB);
+        assertThat(dir.resolve("file")).hasSize(2 * MIB);
+        diskIo("move", dir.resolve("file"), dir.resolve("moved"), 0);
+        assertThat(dir.resolve("file")).isEmptyFile();
+        assertThat(dir.resolve("moved")).hasSameBinaryContentAs(dir.resolve("whole"));
+        assertThat(Long.parseLong(sh("du -k moved | cut -f1"))).isLessThan(256);
+    }
+
+    @Test
     void aProbeMeetsTheDiskAlthoughTheBlockIsCached() throws Exception {
         SimulatedDisk disk = simulatedDisk(16 * MIB);
         Path device = Path.of(disk.attachDevice(UnaryOperator.identity()));

@@ -3,6 +3,7 @@ package sfo.ops.offsite.restore;
 import java.nio.file.Path;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 
 /**
@@ -44,18 +45,7 @@ record LargeFiles(Exec exec, Path from, Path to) {
         String target = to + "/" + path;
         exec.need(call, "install", "-D", "--mode=600", "/dev/null", target);
         for (long at = bytes / MEBIBYTE / piece * piece; at >= 0; at -= piece) {
-            exec.need(
-                    call,
-                    "dd",
-                    "if=" + source,
-                    "of=" + target,
-                    "bs=128K",
-                    "skip=" + at + "M",
-                    "seek=" + at + "M",
-                    "iflag=skip_bytes",
-                    "oflag=seek_bytes",
-                    "conv=sparse,notrunc");
-            exec.need(call, "truncate", "--size=" + at + "M", source);
+            exec.need(call, Bundled.DISK_IO.path(), "move", source, target, String.valueOf(at * MEBIBYTE));
         }
         exec.need(call, "truncate", "--size=" + bytes, source, target);
         exec.need(call, "touch", "--date=@" + modified, source, target);

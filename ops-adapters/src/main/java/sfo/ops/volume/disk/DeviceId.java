@@ -13,12 +13,15 @@ public final class DeviceId {
 
     private DeviceId() {}
 
+    /** A device number as MAJOR:MINOR. */
+    public static String numbers(long device) {
+        return ((device >> 8) & 0xfff) + ":" + ((device & 0xff) | ((device >> 12) & 0xfff00));
+    }
+
     /** The device's WWID, serial number or UUID; empty if it has none. */
     public static String of(Path device) throws IOException {
-        long number = (long) Files.getAttribute(device, "unix:rdev");
-        long major = (number >> 8) & 0xfff;
-        long minor = (number & 0xff) | ((number >> 12) & 0xfff00);
-        Path disk = Path.of("/sys/dev/block", major + ":" + minor).toRealPath();
+        Path disk = Path.of("/sys/dev/block", numbers((long) Files.getAttribute(device, "unix:rdev")))
+                .toRealPath();
         String partition = attribute(disk.resolve("partition"));
         for (String name : SYSFS_IDS) {
             String id = attribute(partition.isEmpty() ? disk.resolve(name) : disk.resolveSibling(name));

@@ -99,7 +99,7 @@ public record SubvolumeTree(Exec exec, Path root) {
             throw new HostException("subvolume " + child + " was moved during the snapshot. Run the service again.");
         }
         String parent = placeholder.substring(0, placeholder.lastIndexOf('/'));
-        String modified = exec.need(call, "stat", "--printf=%.9Y", parent);
+        String modified = exec.need(call, "find", parent, "-maxdepth", "0", "-printf", "%T@");
         exec.need(call, "rmdir", placeholder);
         exec.need(call, "btrfs", "subvolume", "snapshot", source.toString(), placeholder);
         exec.need(call, "touch", "-m", "--date=@" + modified, parent);

@@ -14,6 +14,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.ProcFs;
+import sfo.ops.volume.disk.DeviceId;
 import sfo.ops.volume.fs.MountTree.Entry;
 
 /**
@@ -127,11 +128,12 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
      */
     private static boolean isOnSubvolume(Exec exec, List<Entry> volume, Path file, String device, Call call)
             throws HostException {
-        return volume.get(0).type().equals("btrfs")
-                && isOn(volume, file)
-                && exec.run(call, "stat", "--format=%Hd:%Ld", String.valueOf(file.getParent()))
-                        .out()
-                        .equals(device + "\n");
+        if (!volume.get(0).type().equals("btrfs") || !isOn(volume, file)) {
+            return false;
+        }
+        Exec.Output number =
+                exec.run(call, "find", String.valueOf(file.getParent()), "-maxdepth", "0", "-printf", "%D");
+        return number.ok() && DeviceId.numbers(Long.parseLong(number.out())).equals(device);
     }
 
     private static List<Path> list(String directory, String glob) throws HostException {

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
@@ -55,7 +56,7 @@ record Reservation(Exec exec, Backing backing, Path marker) {
                                     backing.path().toString())
                             .ok()) {
                 // Drop the file's cached pages, because they make unwritten blocks look like data.
-                exec.need(call, "dd", "if=" + backing.path(), "iflag=nocache", "count=0", "status=none");
+                exec.need(call, Bundled.DISK_IO.path(), "forget", backing.path().toString());
                 Durable.write(marker, new byte[0]);
             } else {
                 forget();
