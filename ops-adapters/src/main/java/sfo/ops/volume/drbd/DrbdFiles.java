@@ -194,12 +194,11 @@ public record DrbdFiles(
      * returned for them.
      */
     Optional<String> publishedPeer(Volume volume) throws HostException {
-        return read(resourceFile(volume))
-                .flatMap(text -> PEER.matcher(text)
-                        .results()
-                        .map(match -> match.group(1))
-                        .findFirst()
-                        .or(() -> peers(volume).stream().findFirst()));
+        return read(resourceFile(volume)).flatMap(text -> PEER.matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .findFirst()
+                .or(() -> peers(volume).stream().findFirst()));
     }
 
     /** Whether the resource file names the tunnel's addresses; empty if there is no file. */
@@ -211,6 +210,11 @@ public record DrbdFiles(
     /** Whether the host has DRBD 9, which moved the fencing option from the disk to the connection. */
     boolean isVersion9() throws HostException {
         return read(driver).orElse("").startsWith("version: 9");
+    }
+
+    /** Whether {@code suspend-io} freezes the file system by default. */
+    boolean freezesAtSuspension() throws HostException {
+        return read(driver).orElse("").matches("(?s)version: 9\\.([3-9]|\\d\\d).*");
     }
 
     /**

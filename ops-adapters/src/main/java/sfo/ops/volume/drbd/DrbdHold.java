@@ -175,8 +175,11 @@ final class DrbdHold {
             return;
         }
         String resource = DrbdVolume.resource(volume);
-        var pause = new Suspension.Commands(
-                List.of("drbdadm", "suspend-io", resource), List.of("drbdadm", "resume-io", resource), LONGEST_PAUSE);
+        // A freeze would wait for the replica, and resume-io for the freeze, so the pause would have no limit.
+        List<String> suspend = side.files().freezesAtSuspension()
+                ? List.of("drbdadm", "--", "--bdev-freeze=no", "suspend-io", resource)
+                : List.of("drbdadm", "suspend-io", resource);
+        var pause = new Suspension.Commands(suspend, List.of("drbdadm", "resume-io", resource), LONGEST_PAUSE);
         side.suspension("paused").during(pause, call, () -> {
             first.get().run();
             disconnect(record, call);

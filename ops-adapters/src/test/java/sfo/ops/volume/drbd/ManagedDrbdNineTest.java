@@ -35,7 +35,8 @@ import sfo.testing.HostTest;
 @HostTest
 class ManagedDrbdNineTest extends Sandbox {
     private static final Claim CLAIM = new Claim(2, "b", "0123");
-    private static final String STATUS = """
+    private static final String STATUS =
+            """
         exists resource name:sfo-g1.tank role:%s suspended:no
         exists connection name:sfo-g1.tank peer-node-id:1 conn-name:b connection:%s role:Secondary
         exists device name:sfo-g1.tank volume:0 minor:100 disk:UpToDate size:32768
@@ -77,7 +78,7 @@ class ManagedDrbdNineTest extends Sandbox {
             return List.of("echo", "F245:0000:0000:0000:1:1");
         }
         if (argv.get(0).equals("drbdadm")) {
-            String translated = argv.contains("create-md") || argv.contains("adjust")
+            String translated = argv.contains("create-md") || argv.contains("adjust") || argv.contains("suspend-io")
                     ? String.join(" ", argv)
                     : dryRun(argv.subList(1, argv.size()));
             commands.add(translated.strip());
@@ -96,12 +97,15 @@ class ManagedDrbdNineTest extends Sandbox {
 
     /** Leaves the metadata as the kernel does after an attach. */
     private void attachedAs(int nodeId, Role role) throws Exception {
-        sh("""
+        sh(
+                """
         meta() { drbdmeta --force - v09 $0 internal "$@"; }
         meta create-md 1
         meta dump-md | sed "s/^node-id -1/node-id $1/" >dump
         meta restore-md dump
-        """, disk, nodeId);
+        """,
+                disk,
+                nodeId);
         side.file.save(MirrorRecord.fresh("g1", volume).under(CLAIM).as(role, Sync.REPLICATING, Instant.now()));
         side.publish(volume);
     }
@@ -118,6 +122,19 @@ class ManagedDrbdNineTest extends Sandbox {
                             "new-resource sfo-g1.tank " + id + " --auto-promote=no",
                             "new-peer sfo-g1.tank " + (1 - id));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9.2.14, false", "9.3.0, true", "9.10.1, true"})
+    void aPauseNeverFreezesTheFileSystem(String version, boolean hasOption) throws Exception {
+        Files.writeString(dir.resolve("driver"), "version: " + version + " (api:2/proto:118-124)\n");
+        attachedAs(0, Role.PRIMARY);
+        side.file.save(side.file.need().linked("link", "", Optional.empty()));
+        status = STATUS.formatted("Primary", "Connected");
+        mirror.endLink("g1", volume, "link", Optional.of(() -> commands.add("paused")), call());
+        assertThat(commands)
+                .containsSubsequence(
+                        "drbdadm " + (hasOption ? "-- --bdev-freeze=no " : "") + "suspend-io sfo-g1.tank", "paused");
     }
 
     @Test
