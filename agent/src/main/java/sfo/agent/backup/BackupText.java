@@ -15,7 +15,7 @@ import sfo.protocol.model.ConfigBackup;
  * checksum of the first four. A file without the last line is truncated.
  */
 final class BackupText {
-    private static final int LINES = 5;
+    static final int LINES = 5;
 
     private BackupText() {}
 
@@ -34,8 +34,8 @@ final class BackupText {
             }
         }
         if (ends.size() != LINES || ends.get(LINES - 1) != file.length - 1) {
-            throw new BadBackup("truncated or malformed: " + ends.size() + " complete lines in " + file.length
-                    + " bytes; expected " + LINES);
+            throw new BadBackup("truncated or malformed: " + (ends.size() > LINES ? "more than " + LINES : ends.size())
+                    + " complete lines in " + file.length + " bytes; expected " + LINES);
         }
         int body = ends.get(LINES - 2) + 1;
         String found = new String(file, body, file.length - body, StandardCharsets.UTF_8);

@@ -197,6 +197,7 @@ final class BackupVault {
         String lines = text.lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty())
+                .limit(BackupText.LINES + 1)
                 .collect(Collectors.joining("\n", "", "\n"));
         ConfigBackup backup = BackupText.read(lines.getBytes(StandardCharsets.UTF_8));
         BackupHeader header = BackupRules.header(backup.header());

@@ -2,7 +2,6 @@ package sfo.agent.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +30,7 @@ final class Pem {
 
     /** @throws IOException if the file can't be read, or holds no private key in PKCS#8 form */
     static PrivateKey key(Path file) throws IOException {
-        Matcher key = KEY.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+        Matcher key = KEY.matcher(new String(read(file), StandardCharsets.ISO_8859_1));
         if (key.find()) {
             for (String algorithm : ALGORITHMS) {
                 try {
@@ -48,12 +47,20 @@ final class Pem {
 
     /** @throws IOException if the file can't be read, or holds no certificate */
     static X509Certificate certificate(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
+        try {
+            return (X509Certificate)
+                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(read(file)));
         } catch (CertificateException e) {
             throw new IOException(
                     file + ": expected a certificate (-----BEGIN CERTIFICATE-----): " + e.getMessage(), e);
         }
+    }
+
+    private static byte[] read(Path file) throws IOException {
+        if (Files.size(file) > 1 << 20 || !Files.isRegularFile(file)) {
+            throw new IOException(file + ": expected a regular file of at most 1 MiB");
+        }
+        return Files.readAllBytes(file);
     }
 
     /** @param base64 the certificate's DER encoding in Base64 */

@@ -18,9 +18,12 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 
-/** Each persistent actor answers a nearly full stash, which it has collected at its start or behind a stalled journal. */
+/** Each persistent actor answers a full stash, which it has collected at its start or behind a stalled journal. */
 class BacklogTest {
-    private static final int BACKLOG = 4000;
+    /** More than a stash holds. Akka drops the newest of them, whose senders time out. */
+    private static final int BACKLOG = 6000;
+
+    private static final int ANSWERED = 4000;
     private static final String DISPATCHER = "akka.actor.default-dispatcher";
 
     /** The journal gets a thread of its own, as the real one has. */
@@ -33,10 +36,10 @@ class BacklogTest {
 
     private static <T> CompletableFuture<Void> flood(
             InProcessAgents agents, Function<CompletableFuture<T>, Object> message) {
-        return CompletableFuture.allOf(Stream.generate(CompletableFuture<T>::new)
-                .limit(BACKLOG)
-                .peek(reply -> agents.tell("a", message.apply(reply)))
-                .toArray(CompletableFuture[]::new));
+        List<CompletableFuture<T>> replies =
+                Stream.generate(CompletableFuture<T>::new).limit(BACKLOG).toList();
+        replies.forEach(reply -> agents.tell("a", message.apply(reply)));
+        return CompletableFuture.allOf(replies.stream().limit(ANSWERED).toArray(CompletableFuture[]::new));
     }
 
     private static Object toMember(GroupMember.Command command) {

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -39,6 +41,17 @@ public final class Json {
                 .setDefaultSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL));
     }
 
+    private static final class Bounded {
+        static final ObjectMapper MAPPER = Json.MAPPER.copy();
+
+        static {
+            MAPPER.getFactory()
+                    .setStreamReadConstraints(StreamReadConstraints.builder()
+                            .maxTokenCount(1_000_000)
+                            .build());
+        }
+    }
+
     private Json() {}
 
     public static String text(Object value) {
@@ -61,6 +74,11 @@ public final class Json {
     /** Like {@link #read}, but also refuses text that would leave a field or an element null, at any depth. */
     public static <T> T readComplete(String text, Class<T> type) {
         return readWith(Strict.MAPPER, text, type);
+    }
+
+    /** Reads text from outside as a tree, which takes far more memory. Refuses one that the agent's heap cannot hold. */
+    public static JsonNode readTree(String text) {
+        return readWith(Bounded.MAPPER, text, JsonNode.class);
     }
 
     private static <T> T readWith(ObjectMapper mapper, String text, Class<T> type) {

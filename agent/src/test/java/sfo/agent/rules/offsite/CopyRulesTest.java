@@ -180,6 +180,12 @@ class CopyRulesTest {
     }
 
     @Test
+    void aManifestWhoseTreeWouldFillTheHeapIsRefusedBeforeItsChecksum() {
+        assertThatThrownBy(() -> CopyManifest.parse("{\"copy\":[" + "{},".repeat(600_000) + "{}]}"))
+                .hasMessageContaining("the JSON that a sync service wrote");
+    }
+
+    @Test
     void aStateNamesWhatItLacksOfAPath() {
         CopyManifest whole = copy(GROUP, "docs", "", 1, 1);
         CopyManifest partial =

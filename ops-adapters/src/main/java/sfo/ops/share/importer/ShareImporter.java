@@ -47,7 +47,7 @@ public final class ShareImporter {
         List<GaneshaSource> ganesha = new ArrayList<>();
         List<Path> unknown = new ArrayList<>();
         for (Path file : sources.named()) {
-            String text = SourceFiles.text(file);
+            String text = sources.text(file);
             Optional<String> first = text.lines()
                     .map(String::strip)
                     .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(";"))

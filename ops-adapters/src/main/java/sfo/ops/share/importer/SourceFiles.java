@@ -16,6 +16,7 @@ import sfo.protocol.model.Invalid;
 /** Reads the files of one import and resolves their include directives. */
 final class SourceFiles {
     private static final int MAX_KIB = 512;
+    private static final int MAX_TOTAL_MIB = 2;
     private static final int MAX_INCLUDES = 10_000;
     private static final int MAX_DEPTH = 50;
 
@@ -23,6 +24,7 @@ final class SourceFiles {
     private final Set<Path> included = new HashSet<>();
     private int includes;
     private int depth;
+    private long bytesRead;
 
     SourceFiles(List<Path> files) {
         Map<Path, Path> distinct = new LinkedHashMap<>();
@@ -83,12 +85,19 @@ final class SourceFiles {
     }
 
     /** The text without a byte order mark, with Unix line endings. */
-    static String text(Path file) {
+    String text(Path file) {
         try {
             if (!Files.isRegularFile(file) || Files.size(file) > MAX_KIB << 10) {
                 throw missing(file);
             }
             byte[] bytes = Files.readAllBytes(file);
+            bytesRead += bytes.length;
+            if (bytesRead > MAX_TOTAL_MIB << 20) {
+                throw new Invalid(
+                        "file",
+                        file,
+                        "at most " + MAX_TOTAL_MIB + " MiB in all files and their includes; import them in parts");
+            }
             int mark = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
             return new String(
                             bytes, mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)

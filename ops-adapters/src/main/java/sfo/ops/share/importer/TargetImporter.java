@@ -30,7 +30,7 @@ public final class TargetImporter {
         SourceFiles sources = new SourceFiles(files);
         Map<Path, TgtBlock> tgt = new LinkedHashMap<>();
         for (Path file : sources.named()) {
-            String text = SourceFiles.text(file);
+            String text = sources.text(file);
             if (TARGETCLI.matcher(text).find()) {
                 new TargetcliReader(file, importer).read(text);
             } else {
