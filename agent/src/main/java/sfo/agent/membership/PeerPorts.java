@@ -19,6 +19,7 @@ import sfo.ops.exec.DaemonThreads;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Volume;
 
 /**
  * Finds a firewall between this appliance and a peer. A firewall that was turned on lets the existing connections continue,
@@ -30,12 +31,20 @@ public record PeerPorts(Settings settings, Settings.Peer peer, LifeProbe probe) 
 
     private static final Executor THREADS = DaemonThreads.pool("peer-ports");
 
-    /** Blocks for up to two seconds. */
-    public List<Reason> findings(Call call) throws HostException {
-        List<InetSocketAddress> dropped = Stream.of(
-                        address(peer.host(), peer.port()),
-                        address(peer.host(), peer.helloPort()),
-                        address(peer.mirrorAddress(), peer.helloPort()))
+    /**
+     * Blocks for up to two seconds.
+     *
+     * @param primaries the volumes that the peer serves. A replica's port is not tried, because that could disturb its server
+     */
+    public List<Reason> findings(List<Volume> primaries, Call call) throws HostException {
+        Stream<InetSocketAddress> agent = Stream.of(
+                address(peer.host(), peer.port()),
+                address(peer.host(), peer.helloPort()),
+                address(peer.mirrorAddress(), peer.helloPort()));
+        Stream<InetSocketAddress> mirrors = primaries.stream()
+                .filter(volume -> (volume.hasManagedMirror() || volume.bySnapshots()) && !volume.hasTunnel())
+                .map(volume -> address(peer.mirrorAddress(), volume.port()));
+        List<InetSocketAddress> dropped = Stream.concat(agent, mirrors)
                 .distinct()
                 .map(to -> CompletableFuture.supplyAsync(() -> Optional.of(to).filter(PeerPorts::isDropped), THREADS))
                 .toList()
@@ -86,7 +95,7 @@ public record PeerPorts(Settings settings, Settings.Peer peer, LifeProbe probe) 
         return ReasonCode.PORT_BLOCKED.warns(
                 peer.appliance() + " answers pings, but " + settings.appliance() + " cannot connect to its TCP port "
                         + to.getPort() + " at " + to.getAddress().getHostAddress()
-                        + ". A firewall probably drops new connections, so the members lose each other when an agent restarts",
+                        + ". A firewall probably drops new connections, so the members lose each other after a restart or a move",
                 "admit " + settings.appliance() + " on " + peer.appliance() + ". With ufw, run: "
                         + String.join(
                                 "; ",
