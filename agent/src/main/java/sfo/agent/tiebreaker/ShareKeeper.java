@@ -107,16 +107,17 @@ public final class ShareKeeper implements AutoCloseable {
             return new Input.ShareObserved(share.id(), open.id(), listing.present(), listing.used(), "");
         } catch (HostException e) {
             boolean login = e instanceof ShareConnection.LoginRefused;
+            boolean wrong = e instanceof ShareConnection.LoginRefused refusal && refusal.wrongPassword;
             String text = e.getMessage()
-                    + (login
+                    + (wrong
                             ? "; the login is repeated only every 30 minutes, or when you set --tiebreaker and --tiebreaker-credentials again"
                             : "");
             if (!text.equals(fault)) {
                 LOG.warn("group {}: cannot use the tie-breaker {}: {}", group.name(), share.url(), text);
             }
-            Duration afterRefusal = refused ? LOGIN_RETRY : FIRST_LOGIN_RETRY;
+            Duration afterRefusal = wrong && refused ? LOGIN_RETRY : FIRST_LOGIN_RETRY;
             pause = Call.within(login ? afterRefusal : fault.isEmpty() ? Duration.ZERO : RETRY);
-            refused |= login;
+            refused |= wrong;
             fault = text;
             disconnect();
             return Input.ShareObserved.failed(share.id(), text);

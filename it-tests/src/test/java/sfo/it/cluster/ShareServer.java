@@ -13,7 +13,9 @@ public final class ShareServer {
     static final int FIRST = 20;
     static final String FIRST_PORT = "p0nas" + FIRST;
 
-    private static final String SETTINGS = """
+    private static final String WRITABLE = "find HOME/files -maxdepth 1 -type d -exec chattr -i {} +";
+    private static final String SETTINGS =
+            """
             [global]
             private dir = HOME/state
             state directory = HOME/state
@@ -59,11 +61,14 @@ public final class ShareServer {
                     fillIn(SETTINGS) + "[global]\n" + String.join("\n", settings) + "\n");
             SecretFile.write(credentials(), LOGIN);
         });
-        sh("""
+        sh(
+                """
                 mkdir -p HOME/state HOME/files /run/NAME
+                mount -t tmpfs -o nr_inodes=1000 NAME HOME/files
                 echo 'root = sfo' >HOME/users
                 printf '%%s\\n' '%1$s' '%1$s' | pdbedit -s HOME/smb.conf -a -t -u root
-                """.formatted(PASSWORD));
+                """
+                        .formatted(PASSWORD));
         repair();
     }
 
@@ -77,11 +82,6 @@ public final class ShareServer {
 
     public Path credentials() {
         return home.resolve("login");
-    }
-
-    /** The directory that is shared. */
-    public Path directory() {
-        return home.resolve("files");
     }
 
     /** The options that make a share the tie-breaker. */
@@ -117,12 +117,49 @@ public final class ShareServer {
     /** A power cut of a server that never flushed. */
     public void cutPowerAndForget() {
         cutPower();
-        sh("rm -rf HOME/files/*");
+        sh(WRITABLE + "; rm -rf HOME/files/*");
+    }
+
+    /** The share can still be listed, but has no room for another directory. */
+    public void fill() {
+        sh("mount -o remount,nr_inodes=$(($(stat -f -c '%c - %d' HOME/files))) HOME/files");
+    }
+
+    /** Open files would keep the file system from becoming read-only, so this protects its directories instead. */
+    public void makeReadOnly() {
+        sh("find HOME/files -maxdepth 1 -type d -exec chattr +i {} +");
+    }
+
+    /** Locks the account, and ends the sessions. */
+    public void lockAccount() {
+        sh("pdbedit -s HOME/smb.conf -u root -c '[L]'");
+        endSessions();
+    }
+
+    /** Changes the password, and ends the sessions. The account is locked after ten wrong passwords, as on Windows. */
+    public void changePassword(String password) {
+        sh(
+                """
+                pdbedit -s HOME/smb.conf -P 'bad lockout attempt' -C 10
+                printf '%%s\\n' '%1$s' '%1$s' | smbpasswd -c HOME/smb.conf -s root
+                """
+                        .formatted(password));
+        endSessions();
+    }
+
+    public boolean isLocked() {
+        return sh("pdbedit -s HOME/smb.conf -v -u root").matches("(?s).*Account Flags: +\\[\\w*L.*");
+    }
+
+    private void endSessions() {
+        sh(
+                "[ ! -e /run/netns/NAME ] || ss -N NAME -Htnp state established | grep -oP 'pid=\\K\\d+' | xargs -r kill -KILL");
     }
 
     /** Ends every fault. */
     public void repair() {
-        sh("""
+        sh(
+                """
                 if [ ! -e /run/netns/NAME ]; then
                     ip netns add NAME
                     ip link add p0NAME master br0 type veth peer name eth0 address 02:5f:00:00:02:%s netns NAME
@@ -131,8 +168,12 @@ public final class ShareServer {
                 fi
                 ip link set p0NAME up
                 mkdir -p /run/NAME
+                mount -o remount,nr_inodes=1000 HOME/files
+                %s
+                pdbedit -s HOME/smb.conf -u root -c '[]'
                 [ -n "$(ip netns pids NAME)" ] || ip netns exec NAME smbd -D -s HOME/smb.conf </dev/null >/dev/null 2>&1
-                """.formatted(name.substring(3)));
+                """
+                        .formatted(name.substring(3), WRITABLE));
         signal("CONT");
         Wait.until(name + " listens", () -> !sh("ss -N NAME -Hltn sport = 445").isBlank());
     }

@@ -1,12 +1,14 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.testing.Invariants.holdsFor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
@@ -58,6 +60,7 @@ class TiebreakerSettingsIT extends Scenario {
                 nas.options("encrypted"),
                 " --tiebreaker //" + strict.address + "/guest",
                 " --tiebreaker //" + other.address + "/guest",
+                " --tiebreaker //" + new ShareServer(cluster, 24, "server max protocol = SMB2_10").address + "/guest",
                 other.options("sfo"))) {
             a.sfo.must(SET + options + " --auto-failover on");
             cluster.awaitReady(a);
@@ -71,13 +74,16 @@ class TiebreakerSettingsIT extends Scenario {
                 List.of("full", "full")::equals);
         assertSecretIsNotShown();
 
-        // The share can still be listed.
-        lan().sh("chattr +i " + other.directory() + "/sfo-*");
-        try {
+        for (Runnable fault : List.<Runnable>of(other::makeReadOnly, other::fill, other::lockAccount)) {
+            fault.run();
             cluster.members().forEach(member -> member.sfo.awaitReason("AUTO-FAILOVER-UNAVAILABLE"));
-        } finally {
-            lan().sh("chattr -i " + other.directory() + "/sfo-*");
+            other.repair();
+            cluster.awaitReady(a);
         }
+        other.changePassword("another");
+        holdsFor(Duration.ofSeconds(30), "the account is not locked", () -> !other.isLocked());
+        SecretFile.write(other.credentials(), "username=sfo\npassword=another\n");
+        a.sfo.must(SET + other.options("sfo"));
         cluster.awaitReady(a);
 
         a.sfo.must("group set demo -y --auto-failover off");
@@ -85,9 +91,8 @@ class TiebreakerSettingsIT extends Scenario {
         Wait.until("nothing remains on the share", other::files, List::isEmpty);
         assertThat(nas.files()).isEmpty();
         for (Node member : cluster.members()) {
-            until(
-                    "the credentials are removed",
-                    () -> member.sh("ls " + member.data() + "/tiebreakers").isEmpty());
+            until("the credentials are removed", () -> member.sh("ls " + member.data() + "/tiebreakers")
+                    .isEmpty());
         }
     }
 

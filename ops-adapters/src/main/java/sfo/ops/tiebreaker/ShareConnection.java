@@ -18,12 +18,16 @@ public interface ShareConnection extends AutoCloseable {
      */
     record Listing(List<String> present, List<String> used) {}
 
-    /** The server has refused the credentials. Repeating the login may lock the account. */
+    /** The server has refused the credentials. */
     final class LoginRefused extends HostException {
         private static final long serialVersionUID = 1L;
 
-        public LoginRefused(String message, Throwable cause) {
+        /** Only such a refusal counts towards locking the account. */
+        public final boolean wrongPassword;
+
+        public LoginRefused(String message, boolean wrongPassword, Throwable cause) {
             super(message, cause);
+            this.wrongPassword = wrongPassword;
         }
     }
 

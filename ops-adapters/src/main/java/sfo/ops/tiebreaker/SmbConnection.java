@@ -12,6 +12,7 @@ import com.hierynomus.smbj.SmbConfig;
 import com.hierynomus.smbj.auth.AuthenticationContext;
 import com.hierynomus.smbj.connection.Connection;
 import com.hierynomus.smbj.session.SMB2GuestSigningRequiredException;
+import com.hierynomus.smbj.session.Session;
 import com.hierynomus.smbj.share.DiskShare;
 import com.hierynomus.smbj.share.File;
 import java.io.IOException;
@@ -132,7 +133,12 @@ public final class SmbConnection implements ShareConnection {
         try {
             Connection connection = new SMBClient(config.build()).connect(server.getHostAddress(), where.port());
             try {
-                if (!(connection.authenticate(user).connectShare(where.share()) instanceof DiskShare share)) {
+                Session session = connection.authenticate(user);
+                if (session.isGuest()) {
+                    // On SMB 2, the library would sign with a key that the server does not have.
+                    session.getSessionContext().setSessionKey(null);
+                }
+                if (!(session.connectShare(where.share()) instanceof DiskShare share)) {
                     throw new HostException("it is not a file share");
                 }
                 if (share.getTreeConnect().isDfsShare()
@@ -148,7 +154,7 @@ public final class SmbConnection implements ShareConnection {
             if (!where.guest()
                     && e instanceof SMBApiException refusal
                     && LOGIN_REFUSALS.containsKey(refusal.getStatusCode())) {
-                throw new LoginRefused(describe(e), e);
+                throw new LoginRefused(describe(e), refusal.getStatus() == NtStatus.STATUS_LOGON_FAILURE, e);
             }
             throw new HostException(describe(e), e);
         }
