@@ -33,12 +33,17 @@ enum Action {
     VOLUME_FULL(Scope.ACTIVE, Promise.NONE, 1),
     MOVE(Scope.ACTIVE, Promise.SERVED, 3),
     /** Only ever the first fault of an episode, so it has no weight. Later it could erase the only copy of a write. */
-    RESTORED(Scope.ANY, Promise.SERVED, 0);
+    RESTORED(Scope.ANY, Promise.SERVED, 0),
+    SHUTDOWN(Scope.MEMBER, Promise.SERVED, 5),
+    SHARE_FULL(Scope.SHARE, Promise.SERVED, 2),
+    SHARE_READ_ONLY(Scope.SHARE, Promise.SERVED, 2),
+    SHARE_LOCKED(Scope.SHARE, Promise.SERVED, 2);
 
     /** The appliances that can have the fault. */
     enum Scope {
         ACTIVE,
         MEMBER,
+        SHARE,
         ANY
     }
 
@@ -74,15 +79,18 @@ enum Action {
      */
     boolean runsACommand() {
         return promise == Promise.REPAIRED
-                || EnumSet.of(AGENT_KILLED, AGENT_HUNG, CLOCK_STEP, SYSTEM_DISK_FULL, VOLUME_FULL)
+                || EnumSet.of(AGENT_KILLED, AGENT_HUNG, CLOCK_STEP, SYSTEM_DISK_FULL, VOLUME_FULL, SHUTDOWN)
                         .contains(this);
     }
 
     /**
      * Whether the fault is possible with this engine. DRBD has no daemons, and the NICs of user-mode Linux never lose
-     * their carrier.
+     * their carrier. Shutdowns are for a pair, in which they take one of the three votes away.
      */
-    boolean appliesTo(Engine engine) {
+    boolean appliesTo(Engine engine, Chaos.Fencing fencing) {
+        if (this == SHUTDOWN || scope == Scope.SHARE) {
+            return fencing == Chaos.Fencing.TIEBREAKER;
+        }
         return engine == Engine.BUILTIN
                 || !EnumSet.of(STORAGE_DAEMON_KILLED, STORAGE_DAEMON_HUNG, FUSE_DAEMON_KILLED, NO_CARRIER)
                         .contains(this);

@@ -73,7 +73,7 @@ public final class Chaos {
                 for (int number = Math.max(1, first);
                         ready && number <= last && System.nanoTime() - begin < time.toNanos();
                         number++) {
-                    Episode episode = Episode.of(engine, seed, number);
+                    Episode episode = Episode.of(engine, fencing, seed, number);
                     System.out.printf(
                             "%s  episode %d: %s%n",
                             Instant.now().truncatedTo(ChronoUnit.SECONDS), number, episode.name());

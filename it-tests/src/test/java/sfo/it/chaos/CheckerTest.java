@@ -159,12 +159,13 @@ class CheckerTest {
 
     @Test
     void aSeedGivesTheSameEpisodesAndTheyReachEveryFault() {
-        assertThat(Episode.of(Engine.BUILTIN, 7, 3))
-                .isEqualTo(Episode.of(Engine.BUILTIN, 7, 3))
-                .isNotEqualTo(Episode.of(Engine.BUILTIN, 8, 3));
+        assertThat(Episode.of(Engine.BUILTIN, Chaos.Fencing.LEASE, 7, 3))
+                .isEqualTo(Episode.of(Engine.BUILTIN, Chaos.Fencing.LEASE, 7, 3))
+                .isNotEqualTo(Episode.of(Engine.BUILTIN, Chaos.Fencing.LEASE, 8, 3));
         assertThat(IntStream.range(1, 200)
                         .boxed()
-                        .flatMap(number -> Episode.of(Engine.BUILTIN, 7, number).injections().stream())
+                        .flatMap(number ->
+                                Episode.of(Engine.BUILTIN, Chaos.Fencing.LEASE, 7, number).injections().stream())
                         .map(Episode.Injection::action))
                 .contains(Action.values());
     }

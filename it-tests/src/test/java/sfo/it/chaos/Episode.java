@@ -34,20 +34,23 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
     record Repair(Role role, long afterMillis) {}
 
     /** The same seed and number always give the same episode. */
-    static Episode of(Engine engine, long seed, int number) {
+    static Episode of(Engine engine, Chaos.Fencing fencing, long seed, int number) {
         Random random = new Random(new SplittableRandom(seed * 1_000_003 + number).nextLong());
         List<Action> actions = Stream.of(Action.values())
-                .filter(action -> action.appliesTo(engine))
+                .filter(action -> action.appliesTo(engine, fencing))
                 .flatMap(action -> Collections.nCopies(action.weight, action).stream())
                 .toList();
         List<Injection> injections = new ArrayList<>();
         for (int left = List.of(1, 1, 2, 2, 3).get(random.nextInt(5)); left > 0; left--) {
             Action action = actions.get(random.nextInt(actions.size()));
-            List<Role> roles = switch (action.scope) {
-                case ACTIVE -> List.of(Role.ACTIVE);
-                case MEMBER -> List.of(Role.ACTIVE, Role.ACTIVE, Role.STANDBY);
-                case ANY -> List.of(Role.ACTIVE, Role.ACTIVE, Role.ACTIVE, Role.STANDBY, Role.STANDBY, Role.WITNESS);
-            };
+            List<Role> roles =
+                    switch (action.scope) {
+                        case ACTIVE -> List.of(Role.ACTIVE);
+                        case MEMBER -> List.of(Role.ACTIVE, Role.ACTIVE, Role.STANDBY);
+                        case SHARE -> List.of(Role.WITNESS);
+                        case ANY ->
+                            List.of(Role.ACTIVE, Role.ACTIVE, Role.ACTIVE, Role.STANDBY, Role.STANDBY, Role.WITNESS);
+                    };
             long pause = random.nextInt(action == Action.MOVE || random.nextBoolean() ? 2_000 : 8_000);
             injections.add(new Injection(action, roles.get(random.nextInt(roles.size())), random.nextInt(6), pause));
         }

@@ -28,6 +28,9 @@ final class Injector {
     private final Map<Node, Disk> systemDisks = new HashMap<>();
     /** The frozen machines, which cannot run commands. */
     private final Set<Node> unresponsive = new HashSet<>();
+    /** A shutdown would wait for these agents, and then kill them. */
+    private final Set<Node> hungAgents = new HashSet<>();
+
     /** The appliances whose DRBD backing disk has hung. The manual requires a reboot after this fault. */
     private final Set<Node> needReboot = new HashSet<>();
 
@@ -65,6 +68,16 @@ final class Injector {
             restore(node);
             return;
         }
+        if (action == Action.SHUTDOWN) {
+            if (node.agentRuns() && !hungAgents.contains(node)) {
+                node.stopAgentForShutdown();
+            }
+            node.cutPower();
+            return;
+        }
+        if (action == Action.FREEZE || action == Action.AGENT_HUNG) {
+            hungAgents.add(node);
+        }
         Fault fault = action.fault(variant);
         unlessFenced(node, () -> fault.injectIfPossible(cluster, node));
         if (fault == Fault.FREEZE && !(node instanceof LocalNode)) {
@@ -99,6 +112,9 @@ final class Injector {
             case SYSTEM_DISK_FULL, RESTORED -> nas.cutPowerAndForget();
             case FREEZE, AGENT_HUNG -> nas.signal("STOP");
             case AGENT_KILLED -> nas.signal("KILL");
+            case SHARE_FULL -> nas.fill();
+            case SHARE_READ_ONLY -> nas.makeReadOnly();
+            case SHARE_LOCKED -> nas.lockAccount();
             case CLOCK_STEP -> {}
             default -> nas.unplug();
         }
@@ -106,6 +122,7 @@ final class Injector {
 
     /** Clears every fault of an appliance, and starts the appliance and its agent if they are down. */
     void repair(Node node) {
+        hungAgents.remove(node);
         if (needReboot.remove(node)) {
             node.cutPower();
         }

@@ -24,6 +24,9 @@ final class Recovery implements AutoCloseable {
      */
     private static final long PATIENCE_MILLIS = 25_000;
 
+    /** A pair must need no suggested command, so it gets the time that its slowest recovery may take. */
+    private static final long PAIR_PATIENCE_MILLIS = 120_000;
+
     private static final Pattern ADVICE = Pattern.compile(
             "(?:on ([ab]),? run: )?sfo ((?:resume|resolve|failover|move|undo|cdp \\w+) demo[\\w/]*(?: --[\\w-]+(?: [ab]\\b)?)*)");
 
@@ -91,7 +94,8 @@ final class Recovery implements AutoCloseable {
     Optional<Node> awaitReady(Clients clients, Duration limit, boolean mayDiverge) throws InterruptedException {
         long begin = System.currentTimeMillis();
         long repaired = System.nanoTime();
-        long nextAdvice = begin + PATIENCE_MILLIS;
+        boolean pair = cluster.nodes().size() == 2;
+        long nextAdvice = begin + (pair ? PAIR_PATIENCE_MILLIS : PATIENCE_MILLIS);
         Map<Node, Status> statuses = new LinkedHashMap<>();
         while (System.currentTimeMillis() < begin + limit.toMillis()) {
             long asked = System.currentTimeMillis();
@@ -116,6 +120,9 @@ final class Recovery implements AutoCloseable {
                 }
             }
             if (System.currentTimeMillis() > nextAdvice) {
+                if (pair) {
+                    history.add(begin, "schedule", "recovery", "", "needs a command; " + describe(statuses), false);
+                }
                 statuses.forEach(this::followAdvice);
                 nextAdvice = System.currentTimeMillis() + PATIENCE_MILLIS;
             }

@@ -42,6 +42,10 @@ final class Report {
                 succeeded(checker, "hold"),
                 succeeded(checker, "read"),
                 violations.size());
+        checker.all("command").stream()
+                .filter(command -> !command.value().startsWith("move demo --to"))
+                .forEach(command -> System.out.printf(
+                        "typed at %s: sfo %s%n", Instant.ofEpochMilli(command.begin()), command.value()));
         checker.all("verify").forEach(program -> System.out.printf("%s: %s checked%n", program.actor(), program.key()));
         violations.stream().limit(SHOWN_VIOLATIONS).forEach(violation -> {
             String episode = checker.all("episode").stream()
