@@ -98,12 +98,14 @@ class DomainIT extends Scenario {
         Path password = secretFile(cluster.folder().resolve("dave"), BOB);
         a.sfo.client("user add demo dave --password " + password);
         a.sfo.must("share create demo own --smb --write dave");
+        a.sfo.must("share create demo mixed --smb --write", "CORP\\Administrator,dave");
         a.sfo.must("share create demo open --smb --guest");
         long generation = a.sfo.status().generation();
         lan().drop(a, "p0client", Switch.ANY);
         for (int round = 0; round < 2; round++) {
             assertThat(fromLaptop("open", "put /etc/hosts his", "visitor%x")).isEmpty();
             assertThat(fromLaptop("own", "put /etc/hosts his", "dave%" + BOB)).isEmpty();
+            assertThat(fromLaptop("mixed", "put /etc/hosts his", "dave%" + BOB)).isEmpty();
             assertThat(fromLaptop("own", "ls", "dave%wrong")).contains("NT_STATUS_LOGON_FAILURE");
             assertThat(fromLaptop("own", "ls", "visitor%x")).contains(DENIED);
             a.sfo.awaitReason("DOMAIN-UNAVAILABLE");
@@ -111,6 +113,7 @@ class DomainIT extends Scenario {
         lan().heal(a);
         aliceWrites("controller-back");
         a.sfo.await("the controller is back", status -> !status.codes().contains("DOMAIN-UNAVAILABLE"));
+        a.sfo.must("share set demo mixed --write dave");
         assertThat(a.sfo.status().generation()).isEqualTo(generation);
     }
 

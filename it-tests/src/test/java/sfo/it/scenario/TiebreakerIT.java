@@ -6,6 +6,7 @@ import static sfo.testing.Invariants.holdsFor;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
@@ -93,12 +94,10 @@ class TiebreakerIT extends Scenario {
             cluster.members()
                     .forEach(member -> assertThat(member.sfo.check().codes()).contains(UNAVAILABLE));
             awaitMetric(1);
-            until(
-                    "the alert fires",
-                    () -> a.sfo.run("alert list")
-                            .json()
-                            .findValuesAsText("kind")
-                            .contains("AUTO_FAILOVER_UNAVAILABLE"));
+            until("the alert fires", () -> a.sfo.run("alert list")
+                    .json()
+                    .findValuesAsText("kind")
+                    .contains("AUTO_FAILOVER_UNAVAILABLE"));
         });
         survive("a move without the share", b, () -> {
             nas.cutPower();
@@ -174,6 +173,33 @@ class TiebreakerIT extends Scenario {
         assertThat(b.sfo.must("maintenance on b").codes()).doesNotContain("MAINTENANCE-OUTAGE");
         shutDown(b);
         writer.awaitWrite();
+        writer.assertNothingLost();
+    }
+
+    /** As a UPS does it: in either order, or both at once. The share's server loses power too. */
+    @Test
+    void servesAgainAfterAnOrderlyPowerOffOfTheSite() throws IOException {
+        servePair();
+        for (String first : List.of("the standby", "the active appliance", "both")) {
+            Node active = a.sfo.status().serves() ? a : b;
+            List<Node> order = first.equals("the standby")
+                    ? List.of(cluster.peerOf(active), active)
+                    : List.of(active, cluster.peerOf(active));
+            (first.equals("both") ? order.parallelStream() : order.stream()).forEach(member -> {
+                member.stopAgentForShutdown();
+                member.cutPower();
+            });
+            nas.cutPower();
+            cluster.start();
+            writer.awaitWrite();
+            nas.repair();
+            until(
+                    "a member serves",
+                    () -> a.sfo.status().serves() || b.sfo.status().serves());
+            active = a.sfo.status().serves() ? a : b;
+            cluster.awaitReady(active);
+            Health.awaitReplicaVote(cluster, active);
+        }
         writer.assertNothingLost();
     }
 

@@ -125,8 +125,10 @@ public final class Permissions {
         return share.asReadOnly().withOptions(options);
     }
 
+    /** Local names come first. Samba stops at the first match, so their users do not wait for a domain controller. */
     private static String sambaList(List<String> names) {
         return names.stream()
+                .sorted(Comparator.comparing(Rights::isOfDomain))
                 .map(name -> name.contains(" ") ? '"' + name + '"' : name)
                 .collect(Collectors.joining(" "));
     }
