@@ -215,8 +215,9 @@ public final class Actions {
         if ("failover".equals(action.action())) {
             options.add("--plan=" + view(rehearsal.answer()).orElseThrow().hash());
         }
-        // A job or a restore can run for hours, and must not keep an operator from failing over.
-        Predicate<ActionLog.Entry> inTheWay = action.storage().isPresent()
+        // A job or a restore can run for hours, and must not keep an operator from moving a group. Nothing delays a
+        // failover.
+        Predicate<ActionLog.Entry> inTheWay = action.storage().isPresent() || "failover".equals(action.action())
                 ? running -> running.command().equals(plan.command())
                 : Actions::isOfOperator;
         return log.begin(

@@ -40,6 +40,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.RemoteCommand;
+import sfo.protocol.plan.Plan;
 import sfo.testing.Ports;
 
 @Timeout(60)
@@ -259,7 +260,10 @@ class ActionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
             name       | share-create     | name=a/b;protocol=smb
             protocol   | share-create     | name=x;protocol=option=a=b
             path       | share-create     | name=x;protocol=smb;path=/etc
@@ -302,7 +306,11 @@ class ActionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
             share-set | name=docs;protocol=smb;write=@CORP\\domain users, ann;read= | sfo share set g1 docs --smb '--write=@CORP\\domain users,ann' --read=
             share-set | name=docs;protocol=smb;audience=everyone                   | sfo share set g1 docs --smb --everyone
             user-set  | name=alice;groups=sales, web;remove-groups=staff           | sfo user set g1 alice --group=sales --group=web --remove-group=staff
@@ -345,6 +353,21 @@ class ActionsTest {
                 .isPresent());
         assertThat(plan + started.body() + Files.readString(data.resolve("dashboard-actions.json")))
                 .doesNotContain("8c1f0");
+    }
+
+    @Test
+    void aRunningDrillHoldsUpAMoveButNoFailover() throws Exception {
+        assertThat(log.begin("drill", "g1", "sfo drill g1", "x", "", any -> true))
+                .isPresent();
+
+        assertThat(send(post("run", OPERATOR, confirmed(MOVE))).statusCode()).isEqualTo(409);
+        agent.outcome = CompletableFuture.completedFuture(Answer.done(
+                "", new Views.PlanView(new Plan("g1", "b", "a", List.of()), "3f9a0c12d4e5", 900, Optional.empty())));
+        String failover = confirmed("\"action\": \"failover\", \"group\": \"g1\"");
+        assertThat(send(post("run", OPERATOR, failover)).statusCode()).isEqualTo(202);
+        await().until(() -> new ActionLog(data)
+                .latest(entry -> entry.state().equals("DONE"))
+                .isPresent());
     }
 
     @Test
