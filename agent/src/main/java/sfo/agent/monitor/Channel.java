@@ -1,7 +1,9 @@
 package sfo.agent.monitor;
 
 import java.io.IOException;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.Objects;
 
 /** A channel that delivers alerts to an administrator. */
 interface Channel {
@@ -14,6 +16,12 @@ interface Channel {
         Rejected(String why) {
             super(why);
         }
+    }
+
+    static String why(Exception e) {
+        return e instanceof UnknownHostException
+                ? "unknown host " + e.getMessage()
+                : Objects.requireNonNullElse(e.getMessage(), e.toString());
     }
 
     /** The channel's name for logs. It contains no secrets. */

@@ -1,9 +1,9 @@
 package sfo.agent.monitor;
 
-import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -52,6 +53,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     private final Exec exec = new Exec();
     private final Map<Channel, Outbox> outboxes = new ConcurrentHashMap<>();
     private volatile List<Channel> channels = List.of();
+    private volatile Optional<Heartbeat> heartbeat = Optional.empty();
     private volatile boolean on;
     private final ScheduledExecutorService clock =
             Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "monitor"));
@@ -88,15 +90,18 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         List<Channel> wanted = channels(settings.monitoring(), shared.alerts());
         if (!wanted.equals(channels)) {
             wanted.forEach(channel -> outboxes.computeIfAbsent(channel, Monitor::startOutbox));
-            channels.stream()
-                    .filter(channel -> !wanted.contains(channel))
-                    .forEach(channel ->
-                            Objects.requireNonNull(outboxes.remove(channel)).close());
+            channels.stream().filter(channel -> !wanted.contains(channel)).forEach(channel -> Objects.requireNonNull(
+                            outboxes.remove(channel))
+                    .close());
             channels = wanted;
         }
+        heartbeat = shared.alerts().heartbeat().map(URI::create).map(url -> heartbeat
+                .filter(same -> same.url.equals(url))
+                .orElseGet(() -> new Heartbeat(url)));
         if (!on
                 && (settings.monitoring().isOn()
                         || !wanted.isEmpty()
+                        || heartbeat.isPresent()
                         || shared.dashboard().remote())) {
             tracker = AlertTracker.of(file.read(), millis());
             on = true;
@@ -151,6 +156,9 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         try {
             observe(source.get());
             holding = conditions;
+            if (latest.filter(AlertRules::allServed).isPresent()) {
+                heartbeat.ifPresent(Heartbeat::beat);
+            }
         } catch (ExecutionException | TimeoutException | RuntimeException e) {
             // The state is unknown, so keep the existing alerts raised and add an alert for this failure.
             Alert failure = AlertRules.monitoringFailed(
@@ -160,8 +168,12 @@ public final class Monitor implements AlertOperations, AutoCloseable {
             Thread.currentThread().interrupt();
             return;
         }
-        AlertTracker.Result result = tracker.on(
-                Stream.concat(holding.stream(), faults.values().stream()).toList(), millis(), Instant.now());
+        List<Alert> all = new ArrayList<>(holding);
+        all.addAll(faults.values());
+        deliveries().stream()
+                .filter(last -> !last.error().isEmpty())
+                .forEach(last -> all.add(AlertRules.channelFailed(last.channel(), last.error())));
+        AlertTracker.Result result = tracker.on(all, millis(), Instant.now());
         tracker = result.next();
         result.notices().forEach(this::send);
         if (!result.notices().isEmpty()) {
@@ -201,6 +213,17 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         return on ? Optional.of(tracker.active()) : Optional.empty();
     }
 
+    /** Channels to one host have the same name, so only the worst of them is listed. */
+    @Override
+    public List<Delivery> deliveries() {
+        Map<String, Delivery> byName = new TreeMap<>();
+        Stream.concat(outboxes.values().stream().map(Outbox::last), Stream.of(heartbeat.flatMap(Heartbeat::last)))
+                .flatMap(Optional::stream)
+                .forEach(last -> byName.merge(
+                        last.channel(), last, (one, other) -> one.error().isEmpty() ? other : one));
+        return List.copyOf(byName.values());
+    }
+
     @Override
     public CompletionStage<List<AlertOperations.Delivery>> test() {
         Alert alert = new Alert(
@@ -212,24 +235,13 @@ public final class Monitor implements AlertOperations, AutoCloseable {
                 "");
         Message message = Message.of(settings.appliance(), new Notice(Notice.State.EVENT, alert, Instant.now()));
         List<CompletableFuture<AlertOperations.Delivery>> all = channels.stream()
-                .map(channel -> CompletableFuture.supplyAsync(
-                        () -> deliver(channel, message),
-                        task -> daemon(task, "alert test").start()))
+                .flatMap(channel -> Stream.ofNullable(outboxes.get(channel)))
+                .map(outbox ->
+                        CompletableFuture.supplyAsync(() -> outbox.sendNow(message), task -> daemon(task, "alert test")
+                                .start()))
                 .toList();
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
                 .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
-    }
-
-    private static AlertOperations.Delivery deliver(Channel channel, Message message) {
-        try {
-            channel.send(message);
-            return new AlertOperations.Delivery(channel.name(), "");
-        } catch (java.net.UnknownHostException e) {
-            return new AlertOperations.Delivery(channel.name(), "unknown host " + e.getMessage());
-        } catch (IOException e) {
-            return new AlertOperations.Delivery(
-                    channel.name(), Objects.requireNonNullElse(e.getMessage(), e.toString()));
-        }
     }
 
     static Thread daemon(Runnable task, String name) {

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.operations.AlertOperations.Delivery;
 import sfo.ops.api.Call;
 
 /**
@@ -21,6 +23,7 @@ final class Outbox implements AutoCloseable {
     private final Duration firstRetry;
     private final Deque<Message> queue = new ArrayDeque<>();
     private final Thread thread;
+    private volatile Optional<Delivery> last = Optional.empty();
 
     Outbox(Channel channel, Duration firstRetry) {
         this.channel = channel;
@@ -67,7 +70,7 @@ final class Outbox implements AutoCloseable {
 
     private boolean isFinished(Message message, int failures) {
         try {
-            channel.send(message);
+            send(message);
             return true;
         } catch (Channel.Rejected | RuntimeException e) {
             LOG.error("{} did not accept \"{}\", which is dropped: {}", channel.name(), message.title(), e.toString());
@@ -78,6 +81,31 @@ final class Outbox implements AutoCloseable {
             }
             return false;
         }
+    }
+
+    private void send(Message message) throws IOException {
+        try {
+            channel.send(message);
+            last = Optional.of(new Delivery(channel.name(), ""));
+        } catch (IOException | RuntimeException e) {
+            last = Optional.of(new Delivery(channel.name(), Channel.why(e)));
+            throw e;
+        }
+    }
+
+    /** Sends a message past the queue, without a retry. */
+    Delivery sendNow(Message message) {
+        try {
+            send(message);
+            return new Delivery(channel.name(), "");
+        } catch (IOException e) {
+            return new Delivery(channel.name(), Channel.why(e));
+        }
+    }
+
+    /** The result of the latest attempt; empty before the first. */
+    Optional<Delivery> last() {
+        return last;
     }
 
     private synchronized Message next() throws InterruptedException {

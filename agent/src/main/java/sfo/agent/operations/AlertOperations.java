@@ -13,6 +13,9 @@ public interface AlertOperations {
     /** The active alerts; empty if monitoring is not configured. */
     Optional<List<ActiveAlert>> active();
 
+    /** The latest result of each channel that has been used since the agent started. */
+    List<Delivery> deliveries();
+
     /** Sends one message through each channel, without a retry. */
     CompletionStage<List<Delivery>> test();
 }

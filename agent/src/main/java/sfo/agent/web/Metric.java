@@ -9,6 +9,8 @@ import java.util.Locale;
  */
 enum Metric {
     OBSERVATION_TIMESTAMP_SECONDS("When the agent last determined the state that these metrics describe"),
+    ALERT_CHANNEL_UP(
+            "1 if the last alert or heartbeat that this appliance sent to the channel was accepted", "channel"),
     MEMBER_UP("1 if the member is in the cluster and sends heartbeats", "member"),
     MEMBER_STATE("1 for the member's state in the cluster membership", "member", "state"),
     MEMBER_MAINTENANCE("1 if the member is in maintenance", "member"),

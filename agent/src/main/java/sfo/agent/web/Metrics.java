@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import sfo.agent.operations.AlertOperations.Delivery;
 import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.UnitRules;
 import sfo.protocol.control.DeviceCounters;
@@ -39,8 +40,11 @@ final class Metrics {
         this.samples = new Samples(seen.status().appliance(), seen.status().version());
     }
 
-    static byte[] render(Observation seen) {
-        return new Metrics(seen).collect().text();
+    static byte[] render(Observation seen, List<Delivery> deliveries) {
+        Samples samples = new Metrics(seen).collect();
+        deliveries.forEach(
+                last -> samples.flag(Metric.ALERT_CHANNEL_UP, last.error().isEmpty(), last.channel()));
+        return samples.text();
     }
 
     private Samples collect() {
@@ -131,10 +135,8 @@ final class Metrics {
             samples.time(Metric.DRILL_TIMESTAMP_SECONDS, drill.started(), name);
             samples.set(Metric.DRILL_DURATION_SECONDS, drill.millis() / 1000.0, name);
         });
-        definition
-                .units()
-                .forEach(unit -> UnitRules.isRunning(group, unit)
-                        .ifPresent(running -> samples.flag(Metric.UNIT_RUNNING, running, name, unit)));
+        definition.units().forEach(unit -> UnitRules.isRunning(group, unit)
+                .ifPresent(running -> samples.flag(Metric.UNIT_RUNNING, running, name, unit)));
     }
 
     private String role(Views.GroupView group) {

@@ -85,7 +85,10 @@ public record Routes(
             case "/" -> file("/index.html");
             case "/healthz" -> observed(seen -> Response.text(200, "ok"));
             case "/metrics" ->
-                observed(seen -> new Response(200, "text/plain; version=0.0.4; charset=utf-8", Metrics.render(seen)));
+                observed(seen -> new Response(
+                        200,
+                        "text/plain; version=0.0.4; charset=utf-8",
+                        Metrics.render(seen, operations.get().alerts().deliveries())));
             case API + "actions" -> actions.state();
             case API + "cluster" -> Response.json(cluster.summary());
             case API + "cluster/lists" -> Response.json(cluster.lists());

@@ -21,4 +21,9 @@ final class FakeAlerts implements AlertOperations {
     public CompletionStage<List<AlertOperations.Delivery>> test() {
         return completedFuture(List.of(new AlertOperations.Delivery("webhook chat.test", "")));
     }
+
+    @Override
+    public List<Delivery> deliveries() {
+        return List.of();
+    }
 }

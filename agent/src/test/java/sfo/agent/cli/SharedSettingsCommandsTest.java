@@ -47,7 +47,8 @@ class SharedSettingsCommandsTest {
                                 "ops@example.com",
                                 List.of("ops@example.com"),
                                 "ops",
-                                "hunter2"))));
+                                "hunter2")),
+                        Optional.empty()));
         assertThat(body(line, 0).path("changed").asBoolean()).isFalse();
         body("alert set --off", 0);
         assertThat(agent.shared.settings.alerts()).isEqualTo(SharedSettings.Alerts.NONE);
@@ -60,6 +61,8 @@ class SharedSettingsCommandsTest {
                 "alert set --off --mail-to ops@example.com",
                 "alert set --webhook ftp://chat.test/",
                 "alert set --mail-to ops",
+                "alert set --heartbeat slack+https://hc.test/",
+                "alert set --heartbeat https://hc.test/ --off",
                 "alert set --mail-server smtp.test",
                 "alert set --mail-to ops@example.com --mail-server smtp.test:25",
                 "alert set --mail-to ops@example.com --mail-user ops",
@@ -104,7 +107,8 @@ class SharedSettingsCommandsTest {
 
     @Test
     void concurrentChangesMergeToTheSameSettingsEverywhere() {
-        SharedSettings.Alerts hook = new SharedSettings.Alerts(List.of("https://chat.test/"), Optional.empty());
+        SharedSettings.Alerts hook =
+                new SharedSettings.Alerts(List.of("https://chat.test/"), Optional.empty(), Optional.empty());
         SharedSettings onA = SharedSettings.NONE.with(
                 hook, new SharedSettings.Dashboard(true, 1, "", "r", ""), FakeOperations.NOW, "a");
         SharedSettings onB = SharedSettings.NONE.with(
@@ -130,5 +134,26 @@ class SharedSettingsCommandsTest {
 
         assertThat(dropped.dashboard().storageToken()).isEmpty();
         assertThat(List.of(dropped.merge(whole), whole.merge(dropped))).containsOnly(whole);
+    }
+
+    @Test
+    void theHeartbeatAndTheChannelsDoNotReplaceEachOther() throws IOException {
+        body("alert set --webhook https://chat.test/1", 0);
+        body("alert set --heartbeat https://hc.test/x", 0);
+        assertThat(agent.shared.settings.alerts().webhooks()).containsExactly("https://chat.test/1");
+        body("alert set --webhook https://chat.test/2", 0);
+        SharedSettings whole = agent.shared.settings;
+        assertThat(whole.alerts().heartbeat()).contains("https://hc.test/x");
+
+        SharedSettings ofEarlierRelease =
+                Json.read(Json.text(whole).replace("heartbeat", "unknown"), SharedSettings.class);
+        assertThat(ofEarlierRelease.alerts().heartbeat()).isEmpty();
+        assertThat(List.of(ofEarlierRelease.merge(whole), whole.merge(ofEarlierRelease)))
+                .containsOnly(whole);
+
+        body("alert set --heartbeat off", 0);
+        assertThat(agent.shared.settings.alerts())
+                .isEqualTo(
+                        new SharedSettings.Alerts(List.of("https://chat.test/2"), Optional.empty(), Optional.empty()));
     }
 }

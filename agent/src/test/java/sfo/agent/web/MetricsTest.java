@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import sfo.agent.cli.FakeOperations;
+import sfo.agent.operations.AlertOperations.Delivery;
 import sfo.agent.rules.alert.Observation;
 import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.Drill;
@@ -137,7 +138,7 @@ class MetricsTest {
                 List.of(operations),
                 Instant.ofEpochSecond(2000),
                 Instant.ofEpochSecond(3000));
-        return new String(Metrics.render(seen), UTF_8);
+        return new String(Metrics.render(seen, List.of(new Delivery("webhook chat.test", ""))), UTF_8);
     }
 
     /** The samples in the text, without quotes and without the {@code appliance} label. */

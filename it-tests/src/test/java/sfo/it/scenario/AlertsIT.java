@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Wait;
 import sfo.it.harness.WebhookReceiver;
 import sfo.testing.LongTest;
 import sfo.testing.Ports;
@@ -27,11 +28,13 @@ class AlertsIT extends Scenario {
         httpPort = Ports.reserve();
         WebhookReceiver receiver = cluster.closeAtEnd(new WebhookReceiver());
         ServerSocket hanging = cluster.closeAtEnd(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
-        b.addSettings("""
+        b.addSettings(
+                """
                 sfo.http.listen = "127.0.0.1:%d"
                 sfo.alerts.webhooks = [ "http://127.0.0.1:%d/", "%s" ]
                 sfo.alerts.volume-full-percent = 100
-                """.formatted(httpPort, hanging.getLocalPort(), receiver.url()));
+                """
+                        .formatted(httpPort, hanging.getLocalPort(), receiver.url()));
         cluster.serve();
         a.sfo.expect(3, "alert test"); // Appliance a has no alert channel.
         assertThat(b.sfo.expect(5, "alert test").json().path("body").findValuesAsText("error"))
@@ -55,6 +58,32 @@ class AlertsIT extends Scenario {
         b.sfo.whenReady("undo demo");
         receiver.await(alert("EVENT", "undo of group demo ended on this appliance"));
         assertThat(receiver.alerts).map(alert -> alert.path("title").asText()).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void silenceIsNotTakenForHealth() throws IOException {
+        create(simulatedHosts());
+        httpPort = Ports.reserve();
+        b.addSettings("sfo.http.listen = \"127.0.0.1:" + httpPort + "\"\n");
+        cluster.serve();
+        WebhookReceiver chat = cluster.closeAtEnd(new WebhookReceiver());
+        WebhookReceiver deadMan = cluster.closeAtEnd(new WebhookReceiver());
+        String refusing = "127.0.0.1:" + Ports.reserve();
+        a.sfo.must("alert set --webhook http://" + refusing + "/ --webhook " + chat.url());
+        a.sfo.must("alert set --heartbeat " + deadMan.url());
+        Wait.until("both members call the switch", deadMan.alerts::size, calls -> calls >= 2);
+
+        a.cutPower();
+        chat.await(alert("FIRING", "a is down"));
+        int calls = deadMan.alerts.size();
+        chat.await(alert("FIRING", "the agent cannot deliver to webhook " + refusing));
+        assertThat(get("/metrics")).containsPattern("sfo_alert_channel_up\\{.*" + refusing + ".*} 0");
+        assertThat(deadMan.alerts).as("calls in an interval without service").hasSize(calls);
+
+        b.sfo.must("failover demo -y");
+        Wait.until("the calls resume", deadMan.alerts::size, now -> now > calls);
+        b.sfo.expect(5, "alert set --webhook " + chat.url());
+        chat.await(alert("CLEARED", "the agent cannot deliver to webhook " + refusing));
     }
 
     private static Map<String, String> alert(String state, String summary) {

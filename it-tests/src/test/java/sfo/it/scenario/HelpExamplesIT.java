@@ -153,6 +153,7 @@ class HelpExamplesIT extends Scenario {
         try (WebhookReceiver chat = new WebhookReceiver();
                 ServerSocket mail = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             standIns.put("https://ntfy.example.com/storage", chat.url());
+            standIns.put("https://hc.example.com/ping/storage", chat.url());
             standIns.put("smtp.example.com", "127.0.0.1 --mail-port " + mail.getLocalPort());
             run(a, "alert set --webhook", "alert test", "alert list", "alert set");
         }

@@ -32,9 +32,12 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
         }
     }
 
-    /** @param webhooks URLs, each with the prefix of its format */
-    public record Alerts(List<String> webhooks, Optional<Mail> mail) {
-        public static final Alerts NONE = new Alerts(List.of(), Optional.empty());
+    /**
+     * @param webhooks URLs, each with the prefix of its format
+     * @param heartbeat the URL of a dead man's switch
+     */
+    public record Alerts(List<String> webhooks, Optional<Mail> mail, Optional<String> heartbeat) {
+        public static final Alerts NONE = new Alerts(List.of(), Optional.empty(), Optional.empty());
     }
 
     /**
@@ -79,8 +82,9 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
 
     /** Merges the settings, keeping the newer version of each part. */
     public SharedSettings merge(SharedSettings other) {
-        SharedSettings ofAlerts = other.alertsStamp.isAfter(alertsStamp) ? other : this;
-        // An earlier release stores a version without its storage token.
+        // An earlier release stores a version without its heartbeat or its storage token.
+        boolean partial = other.alertsStamp.equals(alertsStamp) && alerts.heartbeat.isEmpty();
+        SharedSettings ofAlerts = partial || other.alertsStamp.isAfter(alertsStamp) ? other : this;
         boolean incomplete = other.dashboardStamp.equals(dashboardStamp) && dashboard.storageToken.isEmpty();
         SharedSettings ofDashboard = incomplete || other.dashboardStamp.isAfter(dashboardStamp) ? other : this;
         return new SharedSettings(

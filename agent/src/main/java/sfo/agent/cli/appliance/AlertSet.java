@@ -32,6 +32,7 @@ import sfo.protocol.peer.SharedSettings;
             "Examples:",
             "  sfo alert set --webhook ntfy+https://ntfy.example.com/storage",
             "  sfo alert set --mail-to ops@example.com --mail-server smtp.example.com",
+            "  sfo alert set --heartbeat https://hc.example.com/ping/storage",
             "  sfo alert set --off"
         })
 final class AlertSet extends SharedSettingsCommand {
@@ -91,30 +92,60 @@ final class AlertSet extends SharedSettingsCommand {
     @Nullable
     String passwordFile;
 
-    @Option(names = "--off", description = "Remove the channels.")
+    @Option(
+            names = "--heartbeat",
+            paramLabel = "URL|off",
+            description =
+                    "Request this URL of a dead man's switch every 30 s while the groups are served. Setting only this keeps the channels, and setting only channels keeps this.")
+    @Nullable
+    String heartbeat;
+
+    @Option(names = "--off", description = "Remove the channels and the heartbeat.")
     boolean off;
 
     @Override
     protected Answer run() {
         SharedSettings.Alerts alerts;
         try {
-            alerts = new SharedSettings.Alerts(urls(), mail());
+            alerts = new SharedSettings.Alerts(urls(), mail(), Optional.empty());
         } catch (HostException e) {
             throw new Session.Usage(String.valueOf(e.getMessage()));
         }
-        if (alerts.equals(SharedSettings.Alerts.NONE) != off) {
-            throw new Session.Usage("expected --webhook, --webhook-file or --mail-to, or else only --off");
+        boolean channels = !alerts.equals(SharedSettings.Alerts.NONE);
+        if ((channels || heartbeat != null) == off) {
+            throw new Session.Usage("expected --webhook, --webhook-file, --mail-to or --heartbeat, or else only --off");
         }
+        Optional<String> url = heartbeatUrl();
+        UnaryOperator<SharedSettings.Alerts> change = before -> {
+            SharedSettings.Alerts kept = channels || off ? alerts : before;
+            return new SharedSettings.Alerts(
+                    kept.webhooks(), kept.mail(), heartbeat != null || off ? url : before.heartbeat());
+        };
         SharedSettingsOperations.Result result =
-                session().await(operations().sharedSettings().change(any -> alerts, UnaryOperator.identity()));
+                session().await(operations().sharedSettings().change(change, UnaryOperator.identity()));
         return answer(
                 result,
-                off ? "The channels were removed." : "The channels are set. To try them, run: sfo alert test",
+                off
+                        ? "The channels were removed."
+                        : channels
+                                ? "The channels are set. To try them, run: sfo alert test"
+                                : url.isPresent() ? "The heartbeat is set." : "The heartbeat is off.",
                 new Body(
                         result.changed(),
                         result.appliances().stream()
                                 .map(one -> new SharedSettingsOperations.Outcome(one.appliance(), "", one.problem()))
                                 .toList()));
+    }
+
+    private Optional<String> heartbeatUrl() {
+        Optional<String> url = Optional.ofNullable(heartbeat).filter(text -> !text.equals("off"));
+        if (url.isPresent()
+                && url.flatMap(WebhookAddress::parse)
+                        .filter(address -> address.format() == WebhookAddress.Format.JSON)
+                        .isEmpty()) {
+            throw new Session.Usage("--heartbeat: expected an http or https URL, or off");
+        }
+        return url;
     }
 
     private List<String> urls() throws HostException {

@@ -426,6 +426,29 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 "sfo cert renew"));
     }
 
+    /** Whether this appliance is a member of a group, and knows that clients can use every resource of each such group. */
+    public static boolean allServed(Observation seen) {
+        List<Views.GroupView> groups = seen.status().groups().stream()
+                .filter(group -> group.state() != Views.GroupState.WITNESS)
+                .toList();
+        return !groups.isEmpty()
+                && groups.stream()
+                        .allMatch(group -> notServed(seen, group).isEmpty()
+                                && group.health()
+                                        .filter(health -> health.served())
+                                        .isPresent());
+    }
+
+    public static Alert channelFailed(String channel, String why) {
+        return new Alert(
+                Kind.MONITORING_FAILED,
+                channel,
+                Severity.WARNING,
+                "the agent cannot deliver to " + channel,
+                "The last attempt failed: " + why,
+                "sfo alert test");
+    }
+
     public static Alert monitoringFailed(String self, String why) {
         return new Alert(
                 Kind.MONITORING_FAILED,
