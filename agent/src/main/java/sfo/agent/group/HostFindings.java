@@ -69,9 +69,10 @@ final class HostFindings {
         Optional<String> from = owner.filter(active ->
                 !served && !active.equals(around.self()) && group.members().contains(around.self()));
         TakeoverChecks takeover = new TakeoverChecks(around);
-        Stream<CompletionStage<List<Reason>>> comparison = from.stream().map(active -> around.backups()
-                .newestGood(active, group.name())
-                .thenCompose(newest -> takeover.againstActive(group, active, newest.inventory())));
+        Stream<CompletionStage<List<Reason>>> comparison = from.stream()
+                .map(active -> around.backups()
+                        .newestGood(active, group.name())
+                        .thenCompose(newest -> takeover.againstActive(group, active, newest.inventory())));
         Stream<CompletionStage<List<Reason>>> probes = Stream.<Callable<List<Reason>>>of(
                         this::certificates,
                         () -> around.host().probeNetwork(group, call),
@@ -99,9 +100,12 @@ final class HostFindings {
                 .map(around.runner()::blocking);
         Stream<CompletionStage<List<Reason>>> ports = around.settings().peers().stream()
                 .filter(peer -> destinations && group.hasVoter(peer.appliance()))
-                .map(peer -> around.runner().waiting(() -> new PeerPorts(
-                                around.settings(), peer, around.host().probe())
-                        .findings(from.equals(Optional.of(peer.appliance())) ? group.volumes() : List.of(), call)));
+                .map(peer -> around.runner()
+                        .waiting(() -> new PeerPorts(
+                                        around.settings(), peer, around.host().probe())
+                                .findings(
+                                        from.equals(Optional.of(peer.appliance())) ? group.volumes() : List.of(),
+                                        call)));
         Stream<CompletableFuture<List<Reason>>> quick = Stream.of(probes, comparison, ports)
                 .flatMap(Function.identity())
                 .map(probe -> probe.toCompletableFuture()
@@ -115,8 +119,10 @@ final class HostFindings {
         return Stream.concat(quick, logins)
                 .reduce(
                         completedFuture(List.of()),
-                        (all, next) -> all.thenCombine(next, (some, more) -> Stream.concat(some.stream(), more.stream())
-                                .toList()));
+                        (all, next) -> all.thenCombine(
+                                next,
+                                (some, more) -> Stream.concat(some.stream(), more.stream())
+                                        .toList()));
     }
 
     private CompletableFuture<List<Reason>> destination(AutoService service) {
@@ -168,9 +174,10 @@ final class HostFindings {
         List<Reason> found = new ArrayList<>();
         // Check the loaded certificates as well as the files, because a file that was replaced by hand is not in use
         // yet.
-        around.expiries().get().forEach((file, expiry) -> HostRules.certificate(
-                        around.self(), file.toString(), expiry, Instant.now())
-                .ifPresent(found::add));
+        around.expiries()
+                .get()
+                .forEach((file, expiry) -> HostRules.certificate(around.self(), file.toString(), expiry, Instant.now())
+                        .ifPresent(found::add));
         for (Path file : List.of(
                 around.settings().tls().certificate(), around.settings().tls().authority())) {
             try (InputStream in = Files.newInputStream(file)) {

@@ -90,14 +90,16 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         List<Channel> wanted = channels(settings.monitoring(), shared.alerts());
         if (!wanted.equals(channels)) {
             wanted.forEach(channel -> outboxes.computeIfAbsent(channel, Monitor::startOutbox));
-            channels.stream().filter(channel -> !wanted.contains(channel)).forEach(channel -> Objects.requireNonNull(
-                            outboxes.remove(channel))
-                    .close());
+            channels.stream()
+                    .filter(channel -> !wanted.contains(channel))
+                    .forEach(channel ->
+                            Objects.requireNonNull(outboxes.remove(channel)).close());
             channels = wanted;
         }
-        heartbeat = shared.alerts().heartbeat().map(URI::create).map(url -> heartbeat
-                .filter(same -> same.url.equals(url))
-                .orElseGet(() -> new Heartbeat(url)));
+        heartbeat = shared.alerts()
+                .heartbeat()
+                .map(URI::create)
+                .map(url -> heartbeat.filter(same -> same.url.equals(url)).orElseGet(() -> new Heartbeat(url)));
         if (!on
                 && (settings.monitoring().isOn()
                         || !wanted.isEmpty()
@@ -236,9 +238,9 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         Message message = Message.of(settings.appliance(), new Notice(Notice.State.EVENT, alert, Instant.now()));
         List<CompletableFuture<AlertOperations.Delivery>> all = channels.stream()
                 .flatMap(channel -> Stream.ofNullable(outboxes.get(channel)))
-                .map(outbox ->
-                        CompletableFuture.supplyAsync(() -> outbox.sendNow(message), task -> daemon(task, "alert test")
-                                .start()))
+                .map(outbox -> CompletableFuture.supplyAsync(
+                        () -> outbox.sendNow(message),
+                        task -> daemon(task, "alert test").start()))
                 .toList();
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
                 .thenApply(done -> all.stream().map(CompletableFuture::join).toList());

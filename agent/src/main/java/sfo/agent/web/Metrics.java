@@ -135,8 +135,10 @@ final class Metrics {
             samples.time(Metric.DRILL_TIMESTAMP_SECONDS, drill.started(), name);
             samples.set(Metric.DRILL_DURATION_SECONDS, drill.millis() / 1000.0, name);
         });
-        definition.units().forEach(unit -> UnitRules.isRunning(group, unit)
-                .ifPresent(running -> samples.flag(Metric.UNIT_RUNNING, running, name, unit)));
+        definition
+                .units()
+                .forEach(unit -> UnitRules.isRunning(group, unit)
+                        .ifPresent(running -> samples.flag(Metric.UNIT_RUNNING, running, name, unit)));
     }
 
     private String role(Views.GroupView group) {

@@ -260,10 +260,7 @@ class ActionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             name       | share-create     | name=a/b;protocol=smb
             protocol   | share-create     | name=x;protocol=option=a=b
             path       | share-create     | name=x;protocol=smb;path=/etc
@@ -306,11 +303,7 @@ class ActionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             share-set | name=docs;protocol=smb;write=@CORP\\domain users, ann;read= | sfo share set g1 docs --smb '--write=@CORP\\domain users,ann' --read=
             share-set | name=docs;protocol=smb;audience=everyone                   | sfo share set g1 docs --smb --everyone
             user-set  | name=alice;groups=sales, web;remove-groups=staff           | sfo user set g1 alice --group=sales --group=web --remove-group=staff

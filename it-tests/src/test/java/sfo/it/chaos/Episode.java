@@ -43,14 +43,12 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
         List<Injection> injections = new ArrayList<>();
         for (int left = List.of(1, 1, 2, 2, 3).get(random.nextInt(5)); left > 0; left--) {
             Action action = actions.get(random.nextInt(actions.size()));
-            List<Role> roles =
-                    switch (action.scope) {
-                        case ACTIVE -> List.of(Role.ACTIVE);
-                        case MEMBER -> List.of(Role.ACTIVE, Role.ACTIVE, Role.STANDBY);
-                        case SHARE -> List.of(Role.WITNESS);
-                        case ANY ->
-                            List.of(Role.ACTIVE, Role.ACTIVE, Role.ACTIVE, Role.STANDBY, Role.STANDBY, Role.WITNESS);
-                    };
+            List<Role> roles = switch (action.scope) {
+                case ACTIVE -> List.of(Role.ACTIVE);
+                case MEMBER -> List.of(Role.ACTIVE, Role.ACTIVE, Role.STANDBY);
+                case SHARE -> List.of(Role.WITNESS);
+                case ANY -> List.of(Role.ACTIVE, Role.ACTIVE, Role.ACTIVE, Role.STANDBY, Role.STANDBY, Role.WITNESS);
+            };
             long pause = random.nextInt(action == Action.MOVE || random.nextBoolean() ? 2_000 : 8_000);
             injections.add(new Injection(action, roles.get(random.nextInt(roles.size())), random.nextInt(6), pause));
         }

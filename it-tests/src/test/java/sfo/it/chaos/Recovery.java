@@ -24,9 +24,6 @@ final class Recovery implements AutoCloseable {
      */
     private static final long PATIENCE_MILLIS = 25_000;
 
-    /** A pair must need no suggested command, so it gets the time that its slowest recovery may take. */
-    private static final long PAIR_PATIENCE_MILLIS = 120_000;
-
     private static final Pattern ADVICE = Pattern.compile(
             "(?:on ([ab]),? run: )?sfo ((?:resume|resolve|failover|move|undo|cdp \\w+) demo[\\w/]*(?: --[\\w-]+(?: [ab]\\b)?)*)");
 
@@ -94,8 +91,8 @@ final class Recovery implements AutoCloseable {
     Optional<Node> awaitReady(Clients clients, Duration limit, boolean mayDiverge) throws InterruptedException {
         long begin = System.currentTimeMillis();
         long repaired = System.nanoTime();
-        boolean pair = cluster.nodes().size() == 2;
-        long nextAdvice = begin + (pair ? PAIR_PATIENCE_MILLIS : PATIENCE_MILLIS);
+        // A pair with a tie-breaker must recover without any suggested command.
+        long nextAdvice = cluster.nodes().size() == 2 ? Long.MAX_VALUE : begin + PATIENCE_MILLIS;
         Map<Node, Status> statuses = new LinkedHashMap<>();
         while (System.currentTimeMillis() < begin + limit.toMillis()) {
             long asked = System.currentTimeMillis();
@@ -120,9 +117,6 @@ final class Recovery implements AutoCloseable {
                 }
             }
             if (System.currentTimeMillis() > nextAdvice) {
-                if (pair) {
-                    history.add(begin, "schedule", "recovery", "", "needs a command; " + describe(statuses), false);
-                }
                 statuses.forEach(this::followAdvice);
                 nextAdvice = System.currentTimeMillis() + PATIENCE_MILLIS;
             }

@@ -14,8 +14,7 @@ public final class ShareServer {
     static final String FIRST_PORT = "p0nas" + FIRST;
 
     private static final String WRITABLE = "find HOME/files -maxdepth 1 -type d -exec chattr -i {} +";
-    private static final String SETTINGS =
-            """
+    private static final String SETTINGS = """
             [global]
             private dir = HOME/state
             state directory = HOME/state
@@ -61,14 +60,12 @@ public final class ShareServer {
                     fillIn(SETTINGS) + "[global]\n" + String.join("\n", settings) + "\n");
             SecretFile.write(credentials(), LOGIN);
         });
-        sh(
-                """
+        sh("""
                 mkdir -p HOME/state HOME/files /run/NAME
                 mount -t tmpfs -o nr_inodes=1000 NAME HOME/files
                 echo 'root = sfo' >HOME/users
                 printf '%%s\\n' '%1$s' '%1$s' | pdbedit -s HOME/smb.conf -a -t -u root
-                """
-                        .formatted(PASSWORD));
+                """.formatted(PASSWORD));
         repair();
     }
 
@@ -138,12 +135,10 @@ public final class ShareServer {
 
     /** Changes the password, and ends the sessions. The account is locked after ten wrong passwords, as on Windows. */
     public void changePassword(String password) {
-        sh(
-                """
+        sh("""
                 pdbedit -s HOME/smb.conf -P 'bad lockout attempt' -C 10
                 printf '%%s\\n' '%1$s' '%1$s' | smbpasswd -c HOME/smb.conf -s root
-                """
-                        .formatted(password));
+                """.formatted(password));
         endSessions();
     }
 
@@ -158,8 +153,7 @@ public final class ShareServer {
 
     /** Ends every fault. */
     public void repair() {
-        sh(
-                """
+        sh("""
                 if [ ! -e /run/netns/NAME ]; then
                     ip netns add NAME
                     ip link add p0NAME master br0 type veth peer name eth0 address 02:5f:00:00:02:%s netns NAME
@@ -172,8 +166,7 @@ public final class ShareServer {
                 %s
                 pdbedit -s HOME/smb.conf -u root -c '[]'
                 [ -n "$(ip netns pids NAME)" ] || ip netns exec NAME smbd -D -s HOME/smb.conf </dev/null >/dev/null 2>&1
-                """
-                        .formatted(name.substring(3), WRITABLE));
+                """.formatted(name.substring(3), WRITABLE));
         signal("CONT");
         Wait.until(name + " listens", () -> !sh("ss -N NAME -Hltn sport = 445").isBlank());
     }

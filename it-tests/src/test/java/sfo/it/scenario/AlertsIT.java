@@ -28,13 +28,11 @@ class AlertsIT extends Scenario {
         httpPort = Ports.reserve();
         WebhookReceiver receiver = cluster.closeAtEnd(new WebhookReceiver());
         ServerSocket hanging = cluster.closeAtEnd(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
-        b.addSettings(
-                """
+        b.addSettings("""
                 sfo.http.listen = "127.0.0.1:%d"
                 sfo.alerts.webhooks = [ "http://127.0.0.1:%d/", "%s" ]
                 sfo.alerts.volume-full-percent = 100
-                """
-                        .formatted(httpPort, hanging.getLocalPort(), receiver.url()));
+                """.formatted(httpPort, hanging.getLocalPort(), receiver.url()));
         cluster.serve();
         a.sfo.expect(3, "alert test"); // Appliance a has no alert channel.
         assertThat(b.sfo.expect(5, "alert test").json().path("body").findValuesAsText("error"))

@@ -144,8 +144,7 @@ class DomainIT extends Scenario {
 
     private void startController() throws IOException {
         Path home = Files.createDirectory(cluster.folder().resolve("controller"));
-        String script =
-                """
+        String script = """
                 cd "$0"
                 mount --bind "$0" /var/lib/samba
                 for own in /etc /var/cache /var/log; do mount -t tmpfs none $own/samba; done
@@ -189,11 +188,9 @@ class DomainIT extends Scenario {
 
     /** Connects to the name that the group has registered in the domain's DNS. */
     private String smbAs(String user, String kerberos, String commands) {
-        return client().sh(
-                        """
+        return client().sh("""
                 KRB5_CONFIG=%s/controller/private/krb5.conf smbclient -s /dev/null --realm=CORP.TEST -W CORP \\
                     -U %s --use-kerberos=%s //demo.corp.test/staff -c '%s' 2>&1 || true
-                """
-                                .formatted(cluster.folder(), user, kerberos, commands));
+                """.formatted(cluster.folder(), user, kerberos, commands));
     }
 }

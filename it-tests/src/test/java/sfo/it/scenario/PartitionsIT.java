@@ -126,9 +126,10 @@ class PartitionsIT extends Scenario {
     void aPauseOutlastsTheAgentAndEndsWithAPingTargetOrAnOverride() {
         long began = System.nanoTime();
         lan().hidePingTargets(a);
-        holdsFor(Duration.ofSeconds(4), "the peer is enough", () -> a.sfo.status()
-                .waiting()
-                .isEmpty());
+        holdsFor(
+                Duration.ofSeconds(4),
+                "the peer is enough",
+                () -> a.sfo.status().waiting().isEmpty());
         lan().partition(a, b);
         awaitPause();
         a.killAgent();
@@ -215,16 +216,14 @@ class PartitionsIT extends Scenario {
         a.boot();
         AddressWatch watch = AddressWatch.start(cluster);
         Path backing = a.data().resolve("mirror/volumes/demo/tank.img");
-        a.sh(
-                """
+        a.sh("""
                 nft -f %s/gate.nft
                 ip addr add %s/24 dev eth0
                 mkdir -p /srv/by-fstab /var/lib/samba/private /run/samba
                 mount -o loop %s /srv/by-fstab
                 printf '[global]\\nmap to guest = Bad User\\n[by-fstab]\\npath = /srv/by-fstab\\nguest ok = yes\\n' >/run/smb.conf
                 smbd -D -s /run/smb.conf
-                """
-                        .formatted(a.data(), ADDRESS, backing));
+                """.formatted(a.data(), ADDRESS, backing));
         until("a shares the backing", () -> sharesAt(a.address()).contains("Disk|by-fstab"));
         a.exec("ping", "-c2", "-W1", "-I", ADDRESS, "10.77.0.254");
 

@@ -94,10 +94,12 @@ class TiebreakerIT extends Scenario {
             cluster.members()
                     .forEach(member -> assertThat(member.sfo.check().codes()).contains(UNAVAILABLE));
             awaitMetric(1);
-            until("the alert fires", () -> a.sfo.run("alert list")
-                    .json()
-                    .findValuesAsText("kind")
-                    .contains("AUTO_FAILOVER_UNAVAILABLE"));
+            until(
+                    "the alert fires",
+                    () -> a.sfo.run("alert list")
+                            .json()
+                            .findValuesAsText("kind")
+                            .contains("AUTO_FAILOVER_UNAVAILABLE"));
         });
         survive("a move without the share", b, () -> {
             nas.cutPower();

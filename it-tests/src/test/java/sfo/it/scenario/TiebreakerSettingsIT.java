@@ -91,8 +91,9 @@ class TiebreakerSettingsIT extends Scenario {
         Wait.until("nothing remains on the share", other::files, List::isEmpty);
         assertThat(nas.files()).isEmpty();
         for (Node member : cluster.members()) {
-            until("the credentials are removed", () -> member.sh("ls " + member.data() + "/tiebreakers")
-                    .isEmpty());
+            until(
+                    "the credentials are removed",
+                    () -> member.sh("ls " + member.data() + "/tiebreakers").isEmpty());
         }
     }
 

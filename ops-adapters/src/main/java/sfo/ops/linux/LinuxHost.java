@@ -538,11 +538,13 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         group.domain()
                 .flatMap(domain -> controllers.finding(group.name(), domain))
                 .ifPresent(found::add);
-        mounts(group).forEach((volume, root) -> VolumeRestores.unfinished(group.name(), volume, Path.of(root))
-                .ifPresent(found::add));
-        group.volumes().forEach(volume -> volumeSnapshots
-                .spaceWarning(group.name(), volume.name())
-                .ifPresent(found::add));
+        mounts(group)
+                .forEach((volume, root) -> VolumeRestores.unfinished(group.name(), volume, Path.of(root))
+                        .ifPresent(found::add));
+        group.volumes()
+                .forEach(volume -> volumeSnapshots
+                        .spaceWarning(group.name(), volume.name())
+                        .ifPresent(found::add));
         for (String unit : group.units()) {
             units.outage(group.name(), unit, call).ifPresent(found::add);
             units.waiting(group.name(), unit).ifPresent(found::add);
@@ -624,8 +626,9 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
 
     private Map<String, String> mounts(GroupDefinition group) {
         return group.volumes().stream()
-                .collect(Collectors.toMap(Volume::name, volume -> mountPoint(group.name(), volume.name())
-                        .toString()));
+                .collect(Collectors.toMap(
+                        Volume::name,
+                        volume -> mountPoint(group.name(), volume.name()).toString()));
     }
 
     @Override

@@ -84,13 +84,12 @@ class ArchiveTest {
     }
 
     private AutoService service(Kind kind, String transport) throws HostException {
-        String to =
-                switch (transport) {
-                    case "ssh" -> "localhost:" + dir + "/archive";
-                    case "rrsync" -> "localhost:/archive";
-                    case "daemon" -> "rsync://localhost/archive";
-                    default -> dir + "/archive";
-                };
+        String to = switch (transport) {
+            case "ssh" -> "localhost:" + dir + "/archive";
+            case "rrsync" -> "localhost:/archive";
+            case "daemon" -> "rsync://localhost/archive";
+            default -> dir + "/archive";
+        };
         return Services.let(
                 host().adapter(),
                 Services.of(
@@ -345,16 +344,13 @@ class ArchiveTest {
     void checksumsMayTakeLongerThanTheTimeLimit() throws Exception {
         assumeTrue(Exec.find("strace").isPresent(), "needs strace");
         Path source = write("tank/scan", "new");
-        script(
-                "rsync",
-                """
+        script("rsync", """
                 case "$*" in *--checksum*)
                     for word; do shift; [ "$word" != --timeout=300 ] || word=--timeout=1; set -- "$@" "$word"; done
                     exec strace -o /dev/null -P %s -e inject=read:delay_enter=4s %2$s "$@";;
                 esac
                 exec %2$s "$@"
-                """
-                        .formatted(source, Exec.find("rsync").orElseThrow()));
+                """.formatted(source, Exec.find("rsync").orElseThrow()));
 
         assertThat(tier("local")).isEqualTo(1);
         assertThat(archived("scan")).hasContent("new");

@@ -446,7 +446,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 Severity.WARNING,
                 "the agent cannot deliver to " + channel,
                 "The last attempt failed: " + why,
-                "sfo alert test");
+                channel.startsWith("heartbeat ") ? "sfo alert set -h" : "sfo alert test");
     }
 
     public static Alert monitoringFailed(String self, String why) {

@@ -194,11 +194,12 @@ public record DrbdFiles(
      * returned for them.
      */
     Optional<String> publishedPeer(Volume volume) throws HostException {
-        return read(resourceFile(volume)).flatMap(text -> PEER.matcher(text)
-                .results()
-                .map(match -> match.group(1))
-                .findFirst()
-                .or(() -> peers(volume).stream().findFirst()));
+        return read(resourceFile(volume))
+                .flatMap(text -> PEER.matcher(text)
+                        .results()
+                        .map(match -> match.group(1))
+                        .findFirst()
+                        .or(() -> peers(volume).stream().findFirst()));
     }
 
     /** Whether the resource file names the tunnel's addresses; empty if there is no file. */

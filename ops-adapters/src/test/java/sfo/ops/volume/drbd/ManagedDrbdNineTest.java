@@ -35,8 +35,7 @@ import sfo.testing.HostTest;
 @HostTest
 class ManagedDrbdNineTest extends Sandbox {
     private static final Claim CLAIM = new Claim(2, "b", "0123");
-    private static final String STATUS =
-            """
+    private static final String STATUS = """
         exists resource name:sfo-g1.tank role:%s suspended:no
         exists connection name:sfo-g1.tank peer-node-id:1 conn-name:b connection:%s role:Secondary
         exists device name:sfo-g1.tank volume:0 minor:100 disk:UpToDate size:32768
@@ -97,15 +96,12 @@ class ManagedDrbdNineTest extends Sandbox {
 
     /** Leaves the metadata as the kernel does after an attach. */
     private void attachedAs(int nodeId, Role role) throws Exception {
-        sh(
-                """
+        sh("""
         meta() { drbdmeta --force - v09 $0 internal "$@"; }
         meta create-md 1
         meta dump-md | sed "s/^node-id -1/node-id $1/" >dump
         meta restore-md dump
-        """,
-                disk,
-                nodeId);
+        """, disk, nodeId);
         side.file.save(MirrorRecord.fresh("g1", volume).under(CLAIM).as(role, Sync.REPLICATING, Instant.now()));
         side.publish(volume);
     }
