@@ -119,7 +119,7 @@ final class Run implements AutoCloseable {
     boolean prepare() throws InterruptedException {
         if (!hasWitness()) {
             active.sfo.must("group set demo -y --lease 5 --auto-failover on"
-                    + cluster.real().nas().options("sfo"));
+                    + cluster.real().nas().withOwnDisk().options("sfo"));
         }
         active.sfo.await("every link holds writes", Status::holdsWrites);
         cluster.awaitReady(active);

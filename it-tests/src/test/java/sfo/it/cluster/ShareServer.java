@@ -13,7 +13,12 @@ public final class ShareServer {
     static final int FIRST = 20;
     static final String FIRST_PORT = "p0nas" + FIRST;
 
-    private static final String WRITABLE = "find HOME/files -maxdepth 1 -type d -exec chattr -i {} +";
+    private static final String WRITABLE = """
+            if mountpoint -q HOME/files; then
+                mount -o remount,nr_inodes=1000 HOME/files
+                find HOME/files -maxdepth 1 -type d -exec chattr -i {} +
+            fi
+            """;
     private static final String SETTINGS = """
             [global]
             private dir = HOME/state
@@ -62,7 +67,6 @@ public final class ShareServer {
         });
         sh("""
                 mkdir -p HOME/state HOME/files /run/NAME
-                mount -t tmpfs -o nr_inodes=1000 NAME HOME/files
                 echo 'root = sfo' >HOME/users
                 printf '%%s\\n' '%1$s' '%1$s' | pdbedit -s HOME/smb.conf -a -t -u root
                 """.formatted(PASSWORD));
@@ -79,6 +83,17 @@ public final class ShareServer {
 
     public Path credentials() {
         return home.resolve("login");
+    }
+
+    /** The directory that is shared, unless the server has a disk of its own. */
+    public Path directory() {
+        return home.resolve("files");
+    }
+
+    /** Gives an unused server a small disk, which {@link #fill} and {@link #makeReadOnly} need. */
+    public ShareServer withOwnDisk() {
+        sh("mount -t tmpfs -o nr_inodes=1000 NAME HOME/files");
+        return this;
     }
 
     /** The options that make a share the tie-breaker. */
@@ -114,7 +129,7 @@ public final class ShareServer {
     /** A power cut of a server that never flushed. */
     public void cutPowerAndForget() {
         cutPower();
-        sh(WRITABLE + "; rm -rf HOME/files/*");
+        sh(WRITABLE + "rm -rf HOME/files/*");
     }
 
     /** The share can still be listed, but has no room for another directory. */
@@ -162,7 +177,6 @@ public final class ShareServer {
                 fi
                 ip link set p0NAME up
                 mkdir -p /run/NAME
-                mount -o remount,nr_inodes=1000 HOME/files
                 %s
                 pdbedit -s HOME/smb.conf -u root -c '[]'
                 [ -n "$(ip netns pids NAME)" ] || ip netns exec NAME smbd -D -s HOME/smb.conf </dev/null >/dev/null 2>&1

@@ -44,7 +44,8 @@ class TiebreakerSettingsIT extends Scenario {
             SecretFile.write(wrong, "username=" + user + "\npassword=wrong\n");
             refuse(" --tiebreaker //" + nas.address + "/guest --tiebreaker-credentials " + wrong);
         }
-        ShareServer other = new ShareServer(cluster, 21, "server max protocol = SMB2_10", "map to guest = never");
+        ShareServer other =
+                new ShareServer(cluster, 21, "server max protocol = SMB2_10", "map to guest = never").withOwnDisk();
         ShareServer strict = new ShareServer(cluster, 23, "map to guest = never");
         name(a, nas.address + " nas either");
         name(b, nas.address + " nas", other.address + " either");
