@@ -38,11 +38,27 @@ public final class Section {
 
     private static final Pattern INVALID = Pattern.compile("(.*?)(?: \"(.*?)\")?: expected (.*)", Pattern.DOTALL);
 
+    private static final int MAX_PROBLEMS = 1000;
+
     private final Path file;
     private final String at;
     private final ConfigObject object;
     private final List<Problem> problems;
     private final Set<String> known = new TreeSet<>();
+
+    /** Adds a problem. Stops the reading at a number that nobody would go through, and that the heap still holds. */
+    static void record(List<Problem> problems, Problem problem) {
+        problems.add(problem);
+        if (problems.size() >= MAX_PROBLEMS) {
+            problems.add(new Problem(
+                    problem.file(),
+                    problem.line(),
+                    "file",
+                    "too many problems",
+                    "fewer than " + MAX_PROBLEMS + "; the rest was not checked"));
+            throw new SettingsErrors(List.copyOf(problems));
+        }
+    }
 
     Section(Path file, String at, ConfigObject object, List<Problem> problems) {
         this.file = file;
@@ -268,7 +284,7 @@ public final class Section {
     /** Like {@link #value}, but also reports a missing key as a problem. */
     public <T> Optional<T> required(String key, String expected, Function<String, T> read) {
         if (!has(key)) {
-            problems.add(new Problem(file.toString(), line(), at + key, NOTHING, expected));
+            record(problems, new Problem(file.toString(), line(), at + key, NOTHING, expected));
         }
         return value(key, read);
     }
@@ -313,7 +329,8 @@ public final class Section {
     public void reject(String message) {
         Matcher parts = INVALID.matcher(message);
         String where = at.isEmpty() ? "" : at.substring(0, at.length() - 1) + ": ";
-        problems.add(
+        record(
+                problems,
                 parts.matches()
                         ? new Problem(
                                 file.toString(),
@@ -390,7 +407,7 @@ public final class Section {
         int line = value == null ? 0 : Math.max(0, value.origin().lineNumber());
         boolean follows = problems.stream().anyMatch(p -> p.key().equals(at + key) && p.line() == line);
         if (!follows) {
-            problems.add(new Problem(file.toString(), line, at + key, found, expected));
+            record(problems, new Problem(file.toString(), line, at + key, found, expected));
         }
     }
 

@@ -125,15 +125,19 @@ public final class StandaloneFile {
             String key = token.group("key");
             boolean dotted = token.start() > 0 && text.charAt(token.start() - 1) == '.';
             if (key != null && !dotted && !keys.get(keys.size() - 1).add(key.replace("\"", ""))) {
-                problems.add(new Problem(
-                        file.toString(),
-                        line,
-                        "key",
-                        key,
-                        "each key only once in its object, and quotes around a value with a colon"));
+                Section.record(
+                        problems,
+                        new Problem(
+                                file.toString(),
+                                line,
+                                "key",
+                                key,
+                                "each key only once in its object, and quotes around a value with a colon"));
             } else if (found.equals("${") || found.equals("+=")) {
-                problems.add(new Problem(
-                        file.toString(), line, "syntax", found, "no substitution; put text in double quotes"));
+                Section.record(
+                        problems,
+                        new Problem(
+                                file.toString(), line, "syntax", found, "no substitution; put text in double quotes"));
                 keys.add(new HashSet<>());
             } else if (found.equals("{") || found.equals("[")) {
                 keys.add(new HashSet<>());
@@ -141,7 +145,8 @@ public final class StandaloneFile {
                 keys.remove(keys.size() - 1);
             }
             if (found.startsWith("}") && text.startsWith("{", token.end())) {
-                problems.add(new Problem(file.toString(), line, "syntax", "} {", "a comma between } and {"));
+                Section.record(
+                        problems, new Problem(file.toString(), line, "syntax", "} {", "a comma between } and {"));
             }
             if (keys.size() > MAX_DEPTH) {
                 throw error(line, "syntax", found, "at most " + MAX_DEPTH + " levels of brackets");

@@ -53,6 +53,7 @@ class LargestInputsIT extends Scenario {
         }
 
         answers(a, "apply --dry-run " + file(439 * KIB, "group = demo\nshares = [", number -> "{},", "]"));
+        answers(a, "apply --dry-run " + file(700 * KIB, "group = demo\n", "k%x=1\n"::formatted, ""));
         answers(a, SHARES + file(512 * KIB, "", "[s%x]\npath=/old/%<x\n"::formatted, ""));
         Path defaults = file(256 * KIB, "[global]\n", "a:%x=1\n"::formatted, "");
         answers(a, SHARES + file(512 * KIB, Files.readString(defaults), "[s%x]\npath=/old/%<x\n"::formatted, ""));

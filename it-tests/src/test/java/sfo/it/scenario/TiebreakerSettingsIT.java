@@ -81,12 +81,16 @@ class TiebreakerSettingsIT extends Scenario {
             other.repair();
             cluster.awaitReady(a);
         }
-        other.changePassword("another");
-        holdsFor(Duration.ofSeconds(30), "the account is not locked", () -> !other.isLocked());
-        SecretFile.write(other.credentials(), "username=sfo\npassword=another\n");
-        a.sfo.must(SET + other.options("sfo"));
+        a.sfo.must(SET + strict.options("sfo"));
+        cluster.awaitReady(a);
+        strict.changePassword("another");
+        holdsFor(Duration.ofSeconds(30), "the account is not locked", () -> !strict.isLocked());
+        SecretFile.write(strict.credentials(), "username=sfo\npassword=another\n");
+        a.sfo.must(SET + strict.options("sfo"));
         cluster.awaitReady(a);
 
+        a.sfo.must(SET + other.options("sfo"));
+        cluster.awaitReady(a);
         a.sfo.must("group set demo -y --auto-failover off");
         a.sfo.must("group set demo -y --tiebreaker off --lease off");
         Wait.until("nothing remains on the share", other::files, List::isEmpty);
