@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.MountedVolumes;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
@@ -51,7 +53,10 @@ class DestinationsTest extends Sandbox {
     }
 
     private void mountNewDisk(String name) {
-        sh("truncate -s 128M $0.img; mkfs.btrfs -q $0.img; mount -o loop $0.img outer/disk", name);
+        String image = dir.resolve(name + ".img").toString();
+        run("truncate", "-s", "128M", image);
+        Assertions.assertDoesNotThrow(() -> FileSystems.runMkfs(EXEC, List.of("mkfs.btrfs", "-q", image), call()));
+        sh("mount -o loop $0 outer/disk", image);
     }
 
     private VolumeServices appliance(String name, AutoService service) throws HostException {

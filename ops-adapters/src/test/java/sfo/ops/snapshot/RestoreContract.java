@@ -61,7 +61,7 @@ abstract class RestoreContract extends Sandbox {
     /** Tiering's flush of the verified copies. */
     private static final String ARCHIVED = "xargs -0 sync";
     /** Tiering's flush after it has moved the files out of the clients' reach. */
-    static final String WITHDRAWN = "xargs --null .*sync --";
+    static final String WITHDRAWN = "xargs --null .*sync --data --";
 
     /** Simulates the death of the process. It is an Error so that no exception handler catches it. */
     private static final class Killed extends Error {
