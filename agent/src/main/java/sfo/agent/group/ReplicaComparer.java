@@ -204,8 +204,16 @@ final class ReplicaComparer {
     }
 
     /** Compares the pieces in order, and returns their number. */
-    private long walk(String other, GroupDefinition group, Volume volume, GoOn goOn, Found found) throws HostException {
+    private long walk(String other, GroupDefinition group, Volume volume, GoOn wanted, Found found)
+            throws HostException {
         String link = state(group.name(), volume).link();
+        // End as soon as the link does, because a DRBD resync waits for this work.
+        GoOn goOn = () -> {
+            wanted.check();
+            if (!state(group.name(), volume).link().equals(link)) {
+                throw interrupted(volume);
+            }
+        };
         Map<Long, List<Look>> unequal = new TreeMap<>();
         long first = 0;
         boolean more = true;
@@ -229,10 +237,14 @@ final class ReplicaComparer {
         }
         MirrorState now = state(group.name(), volume);
         if (!ComparisonRules.comparable(now) || !now.link().equals(link)) {
-            throw new HostException("the mirror of volume " + volume.name()
-                    + " was interrupted while the replicas were being compared; see: sfo cdp show " + volume.name());
+            throw interrupted(volume);
         }
         return first;
+    }
+
+    private static HostException interrupted(Volume volume) {
+        return new HostException("the mirror of volume " + volume.name()
+                + " was interrupted while the replicas were being compared; see: sfo cdp show " + volume.name());
     }
 
     /**

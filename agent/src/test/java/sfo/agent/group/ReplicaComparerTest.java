@@ -111,6 +111,23 @@ class ReplicaComparerTest {
     }
 
     @Test
+    void aNewLinkEndsTheComparisonAtOnce() {
+        pieces(4 * ReplicaComparer.AT_ONCE);
+        List<Long> asked = new ArrayList<>();
+        ReplicaComparer broken = new ReplicaComparer(
+                "a",
+                (g, v, c) -> state(),
+                (g, v, first, count, c) -> part(here, first, count),
+                (a, g, v, first, count) -> {
+                    link = "link-2";
+                    asked.add(first);
+                    return answer(first, count);
+                });
+        assertThatThrownBy(() -> broken.compare(GROUP, TANK, () -> {})).hasMessageContaining("was interrupted");
+        assertThat(asked).containsExactly(0L);
+    }
+
+    @Test
     void interruptedComparisonIsInconclusive() throws Exception {
         pieces(4);
         assertThat(sides().comparable("g1", TANK)).isTrue();
