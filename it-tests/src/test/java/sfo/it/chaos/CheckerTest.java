@@ -165,7 +165,7 @@ class CheckerTest {
         assertThat(IntStream.range(1, 200)
                         .boxed()
                         .flatMap(number ->
-                                Episode.of(Engine.BUILTIN, Chaos.Fencing.LEASE, 7, number).injections().stream())
+                                Episode.of(Engine.BUILTIN, Chaos.Fencing.TIEBREAKER, 7, number).injections().stream())
                         .map(Episode.Injection::action))
                 .contains(Action.values());
     }

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import sfo.ops.volume.BlockStat;
 
 /** Identifies a block device, whatever its path and content. */
 public final class DeviceId {
@@ -13,14 +14,9 @@ public final class DeviceId {
 
     private DeviceId() {}
 
-    /** A device number as MAJOR:MINOR. */
-    public static String numbers(long device) {
-        return ((device >> 8) & 0xfff) + ":" + ((device & 0xff) | ((device >> 12) & 0xfff00));
-    }
-
     /** The device's WWID, serial number or UUID; empty if it has none. */
     public static String of(Path device) throws IOException {
-        Path disk = Path.of("/sys/dev/block", numbers((long) Files.getAttribute(device, "unix:rdev")))
+        Path disk = Path.of("/sys/dev/block", BlockStat.numbers((long) Files.getAttribute(device, "unix:rdev")))
                 .toRealPath();
         String partition = attribute(disk.resolve("partition"));
         for (String name : SYSFS_IDS) {
