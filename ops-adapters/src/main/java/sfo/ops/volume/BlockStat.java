@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.control.DeviceCounters;
 
 /**
@@ -17,11 +18,6 @@ import sfo.protocol.control.DeviceCounters;
 public record BlockStat(long requests, long millis, long sectors, long inFlight) {
     public static final BlockStat NONE = new BlockStat(0, 0, 0, 0);
 
-    /** A device number as MAJOR:MINOR. */
-    public static String numbers(long device) {
-        return ((device >> 8) & 0xfff) + ":" + ((device & 0xff) | ((device >> 12) & 0xfff00));
-    }
-
     /**
      * The sysfs directory of a device, or of the device that holds a file. Empty if the path is not backed by a single
      * block device.
@@ -29,7 +25,8 @@ public record BlockStat(long requests, long millis, long sectors, long inFlight)
     public static Optional<Path> directory(Path path) {
         try {
             long device = (long) Files.getAttribute(path, Files.isRegularFile(path) ? "unix:dev" : "unix:rdev");
-            return Optional.of(Path.of("/sys/dev/block", numbers(device))).filter(Files::isDirectory);
+            return Optional.of(Path.of("/sys/dev/block", Mounts.deviceNumbers(device)))
+                    .filter(Files::isDirectory);
         } catch (IOException noDevice) {
             return Optional.empty();
         }

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import sfo.ops.volume.BlockStat;
+import sfo.ops.volume.fs.Mounts;
 
 /** Identifies a block device, whatever its path and content. */
 public final class DeviceId {
@@ -16,7 +16,7 @@ public final class DeviceId {
 
     /** The device's WWID, serial number or UUID; empty if it has none. */
     public static String of(Path device) throws IOException {
-        Path disk = Path.of("/sys/dev/block", BlockStat.numbers((long) Files.getAttribute(device, "unix:rdev")))
+        Path disk = Path.of("/sys/dev/block", Mounts.deviceNumbers((long) Files.getAttribute(device, "unix:rdev")))
                 .toRealPath();
         String partition = attribute(disk.resolve("partition"));
         for (String name : SYSFS_IDS) {

@@ -301,4 +301,9 @@ public final class Mounts {
                 .replace("\\012", "\n")
                 .replace("\\134", "\\");
     }
+
+    /** A device number as MAJOR:MINOR, which is its form in the mount table and in sysfs. */
+    public static String deviceNumbers(long device) {
+        return ((device >> 8) & 0xfff) + ":" + ((device & 0xff) | ((device >> 12) & 0xfff00));
+    }
 }

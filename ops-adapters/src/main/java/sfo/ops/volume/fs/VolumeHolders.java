@@ -14,7 +14,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.ProcFs;
-import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.fs.MountTree.Entry;
 
 /**
@@ -133,7 +132,7 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
         }
         Exec.Output number =
                 exec.run(call, "find", String.valueOf(file.getParent()), "-maxdepth", "0", "-printf", "%D");
-        return number.ok() && BlockStat.numbers(Long.parseLong(number.out())).equals(device);
+        return number.ok() && Mounts.deviceNumbers(Long.parseLong(number.out())).equals(device);
     }
 
     private static List<Path> list(String directory, String glob) throws HostException {
