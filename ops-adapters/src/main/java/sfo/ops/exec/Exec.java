@@ -196,7 +196,8 @@ public final class Exec {
             }
             builders.add(builder);
         }
-        return builders.size() == 1 ? List.of(builders.get(0).start()) : ProcessBuilder.startPipeline(builders);
+        return ProcessStarts.run(
+                () -> builders.size() == 1 ? List.of(builders.get(0).start()) : ProcessBuilder.startPipeline(builders));
     }
 
     private static List<String> shielded(List<String> argv) throws IOException {
@@ -273,7 +274,7 @@ public final class Exec {
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         builder.redirectErrorStream(true);
         try {
-            Process process = builder.start();
+            Process process = ProcessStarts.run(builder::start);
             if (!process.waitFor(10, TimeUnit.SECONDS) || process.exitValue() != 0) {
                 process.destroyForcibly();
                 throw new HostException("cannot start " + argv.get(0) + ", see " + log);
@@ -297,7 +298,7 @@ public final class Exec {
             ProcessBuilder builder =
                     new ProcessBuilder(started.apply(argv)).redirectError(ProcessBuilder.Redirect.DISCARD);
             builder.environment().put("LC_ALL", "C");
-            Process process = builder.start();
+            Process process = ProcessStarts.run(builder::start);
             thread(() -> {
                 try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
                     out.lines().forEach(line);
@@ -316,7 +317,7 @@ public final class Exec {
         try {
             ProcessBuilder builder = new ProcessBuilder(started.apply(argv));
             builder.environment().put("LC_ALL", "C");
-            Process process = builder.start();
+            Process process = ProcessStarts.run(builder::start);
             return new Streaming(
                     String.join(" ", argv), process, read(process.getErrorStream(), process, CommandKind.ORDINARY));
         } catch (IOException e) {

@@ -5,6 +5,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 import sfo.ops.exec.Native;
+import sfo.ops.exec.ProcessStarts;
 
 /**
  * A write lease; see fcntl(2). The kernel grants it only if nothing else has the file open or mapped, including the
@@ -42,6 +43,15 @@ record Lease(int descriptor, Path path) implements AutoCloseable {
         if (!Native.isAvailable()) {
             return Optional.of(new Lease(-1, file)); // Embedded clients keep no file open.
         }
+        Optional<Lease> lease = attempt(file);
+        if (lease.isPresent()) {
+            return lease;
+        }
+        ProcessStarts.await();
+        return attempt(file);
+    }
+
+    private static Optional<Lease> attempt(Path file) throws IOException {
         int descriptor = C.open(Tree.terminated(file), O_NONBLOCK_CLOEXEC);
         if (descriptor >= 0 && take(descriptor)) {
             return Optional.of(new Lease(descriptor, Path.of("/proc/self/fd/" + descriptor)));

@@ -1,0 +1,40 @@
+package sfo.ops.exec;
+
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+
+/** The commands that are being started. Until its start returns, each keeps the agent's files open, even those closed since. */
+@NullMarked
+public final class ProcessStarts {
+    private static final int LONGEST_SECONDS = 2;
+    private static final Set<CompletableFuture<Boolean>> CURRENT = ConcurrentHashMap.newKeySet();
+
+    interface Start<T> {
+        T run() throws IOException;
+    }
+
+    private ProcessStarts() {}
+
+    static <T> T run(Start<T> start) throws IOException {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        CURRENT.add(done);
+        try {
+            return start.run();
+        } finally {
+            CURRENT.remove(done);
+            done.complete(true);
+        }
+    }
+
+    /** Waits briefly for the starts that are in progress now. Delays none of them. */
+    public static void await() {
+        CompletableFuture.allOf(CURRENT.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> true)
+                .completeOnTimeout(false, LONGEST_SECONDS, TimeUnit.SECONDS)
+                .join();
+    }
+}
