@@ -1,7 +1,7 @@
 package sfo.ops.exec;
 
 import java.io.IOException;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class ProcessStarts {
     private static final int LONGEST_SECONDS = 2;
-    private static final Set<CompletableFuture<Boolean>> CURRENT = ConcurrentHashMap.newKeySet();
+    private static final Map<Thread, CompletableFuture<Boolean>> CURRENT = new ConcurrentHashMap<>();
 
     interface Start<T> {
         T run() throws IOException;
@@ -21,18 +21,18 @@ public final class ProcessStarts {
 
     static <T> T run(Start<T> start) throws IOException {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        CURRENT.add(done);
+        CURRENT.put(Thread.currentThread(), done);
         try {
             return start.run();
         } finally {
-            CURRENT.remove(done);
+            CURRENT.remove(Thread.currentThread());
             done.complete(true);
         }
     }
 
     /** Waits briefly for the starts that are in progress now. Delays none of them. */
     public static void await() {
-        CompletableFuture.allOf(CURRENT.toArray(CompletableFuture<?>[]::new))
+        CompletableFuture.allOf(CURRENT.values().toArray(CompletableFuture<?>[]::new))
                 .thenApply(all -> true)
                 .completeOnTimeout(false, LONGEST_SECONDS, TimeUnit.SECONDS)
                 .join();
