@@ -45,7 +45,7 @@ final class HostFindings {
     /** The time limit, which must be shorter than the timeout of a survey. */
     private static final Duration LIMIT = Duration.ofMillis(2_500);
 
-    /** The limit for a login to another site. A survey waits this long only for an appliance that is responding. */
+    /** The limit for a login to another site, and for looking up accounts. A survey waits this long only for an appliance that is responding. */
     private static final Duration LOGIN = Duration.ofSeconds(8);
 
     private final GroupEnvironment around;
@@ -80,7 +80,6 @@ final class HostFindings {
                         () -> HostRules.mixedKinds(group, known, around.self()),
                         () -> from.isPresent() ? takeover.onHost(group, group, call) : volumes(group, call),
                         () -> around.host().probeDisks(group, served),
-                        () -> users(group, call),
                         () -> UpdateFindings.ofAgent(around.self()),
                         () -> around.host().probeUpdates(group),
                         () -> from.isPresent() ? List.of() : around.host().probeUnits(group, call),
@@ -108,21 +107,29 @@ final class HostFindings {
                                         call)));
         Stream<CompletableFuture<List<Reason>>> quick = Stream.of(probes, comparison, ports)
                 .flatMap(Function.identity())
-                .map(probe -> probe.toCompletableFuture()
-                        .completeOnTimeout(incomplete("a probe timed out"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                        .exceptionally(e -> incomplete(Failures.why(e))));
+                .map(probe -> within(LIMIT, probe));
         Stream<CompletableFuture<List<Reason>>> logins = group.services().stream()
                 .filter(service -> destinations
                         && service.enabled()
                         && !service.destination().isEmpty())
                 .map(this::destination);
-        return Stream.concat(quick, logins)
+        // A new user is refused unless every member has answered this, so it gets the longer limit.
+        CompletableFuture<List<Reason>> accounts =
+                within(LOGIN, around.runner().blocking(() -> users(group, Call.within(LOGIN))));
+        return Stream.of(quick, Stream.of(accounts), logins)
+                .flatMap(Function.identity())
                 .reduce(
                         completedFuture(List.of()),
                         (all, next) -> all.thenCombine(
                                 next,
                                 (some, more) -> Stream.concat(some.stream(), more.stream())
                                         .toList()));
+    }
+
+    private CompletableFuture<List<Reason>> within(Duration limit, CompletionStage<List<Reason>> probe) {
+        return probe.toCompletableFuture()
+                .completeOnTimeout(incomplete("a probe timed out"), limit.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(e -> incomplete(Failures.why(e)));
     }
 
     private CompletableFuture<List<Reason>> destination(AutoService service) {
