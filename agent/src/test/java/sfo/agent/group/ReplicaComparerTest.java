@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.HostException;
 import sfo.ops.api.TakenAway;
 import sfo.protocol.model.Claim;
@@ -110,9 +112,10 @@ class ReplicaComparerTest {
                 "g1", "tank", MirrorState.Role.PRIMARY, new Claim(1, "a", "x"), sync, Optional.empty(), 0, link, "");
     }
 
-    @Test
-    void aNewLinkEndsTheComparisonAtOnce() {
-        pieces(4 * ReplicaComparer.AT_ONCE);
+    @ParameterizedTest
+    @ValueSource(ints = {4, 4 * ReplicaComparer.AT_ONCE})
+    void aNewLinkEndsTheComparisonAtOnce(int size) {
+        pieces(size);
         List<Long> asked = new ArrayList<>();
         ReplicaComparer broken = new ReplicaComparer(
                 "a",
@@ -131,15 +134,6 @@ class ReplicaComparerTest {
     void interruptedComparisonIsInconclusive() throws Exception {
         pieces(4);
         assertThat(sides().comparable("g1", TANK)).isTrue();
-        ReplicaComparer broken = new ReplicaComparer(
-                "a",
-                (g, v, c) -> state(),
-                (g, v, first, count, c) -> part(here, first, count),
-                (a, g, v, first, count) -> {
-                    link = "link-2";
-                    return answer(first, count);
-                });
-        assertThatThrownBy(() -> broken.compare(GROUP, TANK, () -> {})).hasMessageContaining("was interrupted");
         sync = MirrorState.Sync.SOLO;
         assertThat(sides().comparable("g1", TANK)).isFalse();
         assertThatThrownBy(() -> sides().compare(GROUP, TANK, () -> {

@@ -91,6 +91,8 @@ class TiebreakerSettingsIT extends Scenario {
 
         a.sfo.must(SET + other.options("sfo"));
         cluster.awaitReady(a);
+        strict.lockAccount();
+        assertThat(strict.isLocked()).as("the check above would notice a lock").isTrue();
         a.sfo.must("group set demo -y --auto-failover off");
         a.sfo.must("group set demo -y --tiebreaker off --lease off");
         Wait.until("nothing remains on the share", other::files, List::isEmpty);
