@@ -156,7 +156,6 @@
               <excludeGroupIds>${project.groupId}</excludeGroupIds>
               <outputFile>${project.build.directory}/dependencies.txt</outputFile>
               <sort>true</sort>
-              <silent>true</silent>
             </configuration>
           </execution>
           <execution>
@@ -310,7 +309,7 @@
           <plugin>
             <groupId>org.asciidoctor</groupId>
             <artifactId>asciidoctor-maven-plugin</artifactId>
-            <version>3.2.0</version>
+            <version>3.3.0</version>
             <executions>
               <execution>
                 <id>man-pages</id>
@@ -333,7 +332,7 @@
           <plugin>
             <groupId>org.vafer</groupId>
             <artifactId>jdeb</artifactId>
-            <version>1.14</version>
+            <version>1.15</version>
             <executions>
               <execution>
                 <id>deb</id>
@@ -378,7 +377,7 @@
           <plugin>
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
-            <version>1.20.4</version>
+            <version>1.30.2</version>
             <dependencies>
               <dependency>
                 <groupId>org.pitest</groupId>

@@ -25,7 +25,11 @@ jobs:
         run: |
           apt-get -q update
           DEBIAN_FRONTEND=noninteractive apt-get -q -y --no-install-recommends install \
-            binutils ca-certificates curl default-jdk-headless gcc git libc6-dev unzip
+            binutils ca-certificates curl gcc git libc6-dev unzip
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       - uses: actions/checkout@v6
         with:
           persist-credentials: false

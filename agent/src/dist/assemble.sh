@@ -48,7 +48,7 @@ link_runtime() {
     modules=$("$jdk/bin/jdeps" --print-module-deps --ignore-missing-deps --no-recursive \
         "$1"/lib/agent-*.jar "$1"/lib/protocol-*.jar "$1/lib/config-$version.jar" "$1"/lib/ops-adapters-*.jar)
     "$jdk/bin/jlink" --strip-debug --no-header-files --no-man-pages --output "$1/runtime" --add-modules \
-        "$modules,java.logging,java.management,java.naming,java.security.jgss,java.sql,java.xml,jdk.crypto.ec,jdk.jfr,jdk.unsupported"
+        "$modules,java.logging,java.management,java.naming,java.security.jgss,java.sql,java.xml,jdk.jfr,jdk.unsupported"
     "$1/runtime/bin/java" -Xshare:dump >/dev/null
 }
 

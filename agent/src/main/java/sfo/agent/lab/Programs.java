@@ -16,6 +16,10 @@ public final class Programs {
     public static final String TETHERED_AGENT = "sfo.agent.demo.Tethered";
     public static final String CLIENT = "sfo.protocol.control.Client";
 
+    /** The JVM options that the journal, JNA and Akka need. The launcher passes the same. */
+    public static final List<String> NATIVE_ACCESS =
+            List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
+
     /** The product's modules, in the order of the launcher's class path. */
     private static final List<String> MODULES = List.of("agent", "protocol", "config", "ops-adapters");
 
@@ -37,9 +41,7 @@ public final class Programs {
         // namespaces.
         List<String> lines = new ArrayList<>(
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"));
-        if (Runtime.version().feature() >= 24) {
-            lines.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
-        }
+        lines.addAll(NATIVE_ACCESS);
         lines.addAll(List.of("-cp", "\"" + classPath().replace("\\", "\\\\") + "\""));
         return lines;
     }

@@ -44,8 +44,10 @@ public interface SiteRestoreOperations {
     /** The answer's body is a list of {@link State}, oldest first for each location. */
     CompletionStage<Answer> states(String group, List<String> locations);
 
-    /** @param name what selects this state in a command */
-    /** @param leftOut see {@link sfo.protocol.model.CopyManifest#leftOut} */
+    /**
+     * @param name what selects this state in a command
+     * @param leftOut see {@link sfo.protocol.model.CopyManifest#leftOut}
+     */
     record State(String volume, String from, String name, Instant takenAt, List<String> leftOut) {}
 
     /**

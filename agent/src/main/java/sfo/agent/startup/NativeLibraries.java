@@ -59,6 +59,7 @@ public final class NativeLibraries {
         });
     }
 
+    @SuppressWarnings("restricted") // The launcher enables native access.
     private static Optional<String> unpackAndLoad(Path data, String name, Function<Architecture, String> location) {
         Optional<Architecture> architecture = Architecture.current();
         if (architecture.isEmpty()) {

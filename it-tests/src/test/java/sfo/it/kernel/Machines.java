@@ -87,6 +87,7 @@ final class Machines {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-XX:-UsePerfData"));
+        argv.addAll(Programs.NATIVE_ACCESS);
         argv.addAll(Programs.archive("sfo.jsa"));
         argv.addAll(List.of("-cp", Programs.classPath() + ":" + moreClassPath));
         return argv;

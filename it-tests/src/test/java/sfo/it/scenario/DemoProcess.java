@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import sfo.agent.demo.Demo;
+import sfo.agent.lab.Programs;
 import sfo.it.cluster.Wait;
 import sfo.protocol.json.Json;
 
@@ -40,9 +41,7 @@ final class DemoProcess implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Djava.io.tmpdir=" + temporary));
-        if (Runtime.version().feature() >= 24) {
-            argv.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
-        }
+        argv.addAll(Programs.NATIVE_ACCESS);
         String classes = System.getProperty("java.class.path");
         argv.addAll(List.of("-cp", System.getProperty("surefire.test.class.path", classes), Demo.class.getName()));
         argv.addAll(List.of(arguments));

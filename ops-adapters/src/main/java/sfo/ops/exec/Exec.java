@@ -54,15 +54,8 @@ public final class Exec {
 
     private static final ExecutorService PIPES = DaemonThreads.pool("exec-pipe");
 
-    private static final String LAUNCH = "jdk.lang.Process.launchMechanism";
-
     static {
-        // Replace the JDK's default launch mechanism, which starts each command through jspawnhelper. That is slower,
-        // and the helper refuses to work for a running JVM once the JDK on disk has been updated. VFORK is deprecated
-        // in JDK 25, and only Linux has it.
-        if (System.getProperty(LAUNCH) == null && Architecture.current().isPresent()) {
-            System.setProperty(LAUNCH, Runtime.version().feature() < 25 ? "VFORK" : "FORK");
-        }
+        LaunchMechanism.choose();
     }
 
     private final UnaryOperator<List<String>> started;

@@ -59,10 +59,7 @@ class ExecTest {
         assertThat(child()).isEqualTo(ProcessHandle.current());
     }
 
-    /**
-     * After a JDK update, the new jspawnhelper refuses to start processes for a JVM that is still running. The
-     * {@code jdk} test slice repeats this test on a newer JDK.
-     */
+    /** After a JDK update, the new jspawnhelper refuses to start processes for a JVM that is still running. */
     @Test
     void commandsAreStartedWithoutTheJdksHelper() throws HostException {
         assertThat(new Exec().run(call(), "true").ok()).isTrue();

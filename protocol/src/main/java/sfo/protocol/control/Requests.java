@@ -319,8 +319,11 @@ public final class Requests {
         DESTROY
     }
 
-    /** An auto-service to add. It is enabled as soon as it is added. */
-    /** @param replaces whether the service takes the place of the one with its name */
+    /**
+     * An auto-service to add. It is enabled as soon as it is added.
+     *
+     * @param replaces whether the service takes the place of the one with its name
+     */
     public record NewService(String group, AutoService service, boolean replaces) {}
 
     /** @param backing the file or device of each member; by default a file in the agent's data directory */
