@@ -130,7 +130,7 @@ final class ActorSystems implements AutoCloseable {
 
     private void onLifecycle(Runnable task, long afterMillis) {
         try {
-            var unused = lifecycle.schedule(task, afterMillis, TimeUnit.MILLISECONDS);
+            var _ = lifecycle.schedule(task, afterMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             log.debug("the agent has stopped", e);
         }
@@ -141,7 +141,7 @@ final class ActorSystems implements AutoCloseable {
         ActorSystem<Void> now = system;
         onLifecycle(
                 () -> {
-                    if (now != null && now == system && !closing && !asked) {
+                    if (now != null && isCurrent(now) && !closing && !asked) {
                         log.warn("restarting the actor system: {}", why);
                         asked = true;
                         cluster = Optional.empty();
@@ -152,13 +152,18 @@ final class ActorSystems implements AutoCloseable {
                 0);
     }
 
+    @SuppressWarnings("ReferenceEquality") // Actor systems compare by their path, which a restart does not change.
+    private boolean isCurrent(ActorSystem<Void> candidate) {
+        return candidate == system;
+    }
+
     /**
      * Aborts Artery's streams by stopping their supervisor. At shutdown, Artery waits for its streams without a time
      * limit. A stream to a peer that has quarantined this system can last until TCP gives up, after a quarter of an
      * hour (akka-core#30326; Pekko added a limit in pekko#3317).
      */
     private void endStreams(ActorSystem<Void> ending) {
-        if (ending == system) {
+        if (isCurrent(ending)) {
             log.warn("the actor system is still waiting for its connections; aborting them");
             Adapter.toClassic(ending)
                     .actorSelection("/system/Materializers/StreamSupervisor-*")

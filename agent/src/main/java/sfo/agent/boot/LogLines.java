@@ -31,7 +31,7 @@ public final class LogLines extends ContextAwareBase implements Configurator {
         stderr.setTarget("System.err");
         stderr.setEncoder(encoder);
         stderr.addFilter(new Filter<>() {
-            /** Akka reports this as an error whenever a peer shuts down in an orderly way. */
+            // Akka reports this as an error whenever a peer shuts down in an orderly way.
             @Override
             public FilterReply decide(ILoggingEvent event) {
                 String cause = event.getThrowableProxy() == null

@@ -125,7 +125,7 @@ public final class CommandForwarder {
             }
         } finally {
             // Best effort: if this request is lost, the other agent discards the command after a timeout.
-            var unused = post(Optional.empty(), true);
+            var _ = post(Optional.empty(), true);
         }
     }
 

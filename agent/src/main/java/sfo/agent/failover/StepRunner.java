@@ -367,7 +367,7 @@ public final class StepRunner implements AutoCloseable {
         if (before == null) {
             start(pool, work, mine);
         } else {
-            var unused = before.whenComplete((done, error) -> start(pool, work, mine));
+            var _ = before.whenComplete((done, error) -> start(pool, work, mine));
         }
         return mine.whenComplete((done, error) -> lastAsked.remove(key, mine));
     }

@@ -265,7 +265,7 @@ final class EffectRunner {
     }
 
     private void inspectMounts(MemberEffect.InspectMounts a) {
-        var unused = health.probeNow(a.health())
+        var _ = health.probeNow(a.health())
                 .thenCompose(faults ->
                         StartPreflight.ofGiver(around.runner(), a.group(), me.self(), ReleaseRules.isFailing(faults)))
                 .toCompletableFuture()
@@ -281,7 +281,7 @@ final class EffectRunner {
         for (String member : a.members()) {
             asked.put(member, around.peers().ask(member, me.group()).toCompletableFuture());
         }
-        var unused = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
+        var _ = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
                 .whenComplete((all, error) -> {
                     Map<String, Hello.GroupClaim> said = new HashMap<>();
                     asked.forEach((member, answer) -> {

@@ -337,28 +337,25 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     private Effect<GroupEvent, GroupState> sagaTold(GroupState state, Told news) {
         sagas.heard(news);
         String saga = news.saga();
-        if (news instanceof Told.Moved moved) {
-            memory.operation()
-                    .filter(o -> o.saga().equals(Optional.of(saga)))
-                    .ifPresent(o -> operators.moved(o.requestId(), saga, moved.state()));
-            return Effect().none();
-        } else if (news instanceof Told.WantsHandOver wants) {
-            return on(state, new Input.SagaWantsHandOver(saga, wants.state()));
-        } else if (news instanceof Told.PermitStored stored) {
-            return on(state, new Input.PermitStored(stored.permit()));
-        } else if (news instanceof Told.Adjusted adjusted) {
-            return on(state, new Input.SagaAdjusted(saga, adjusted.id(), adjusted.result()));
-        } else if (news instanceof Told.Looked looked) {
-            ActorRef<Command> self = context.getSelf();
-            sagas.show(saga, served -> self.tell(new In(new Input.SagaServes(saga, served))));
-            return on(state, new Input.ResourcesProbed(saga, looked.missing(), looked.broken()));
-        } else if (news instanceof Told.Reapplied reapplied) {
-            return on(state, new Input.Reapplied(saga, reapplied.errors()));
-        } else if (news instanceof Told.Repaired repaired) {
-            return on(state, new Input.Repaired(saga, repaired.error()));
-        } else if (news instanceof Told.Ended ended) {
-            return on(state, new Input.SagaEnded(saga, ended.state()));
-        }
-        return on(state, new Input.SagaNeverOpened(saga));
+        return switch (news) {
+            case Told.Moved moved -> {
+                memory.operation()
+                        .filter(o -> o.saga().equals(Optional.of(saga)))
+                        .ifPresent(o -> operators.moved(o.requestId(), saga, moved.state()));
+                yield Effect().none();
+            }
+            case Told.WantsHandOver wants -> on(state, new Input.SagaWantsHandOver(saga, wants.state()));
+            case Told.PermitStored stored -> on(state, new Input.PermitStored(stored.permit()));
+            case Told.Adjusted adjusted -> on(state, new Input.SagaAdjusted(saga, adjusted.id(), adjusted.result()));
+            case Told.Looked looked -> {
+                ActorRef<Command> self = context.getSelf();
+                sagas.show(saga, served -> self.tell(new In(new Input.SagaServes(saga, served))));
+                yield on(state, new Input.ResourcesProbed(saga, looked.missing(), looked.broken()));
+            }
+            case Told.Reapplied reapplied -> on(state, new Input.Reapplied(saga, reapplied.errors()));
+            case Told.Repaired repaired -> on(state, new Input.Repaired(saga, repaired.error()));
+            case Told.Ended ended -> on(state, new Input.SagaEnded(saga, ended.state()));
+            case Told.NeverOpened _ -> on(state, new Input.SagaNeverOpened(saga));
+        };
     }
 }

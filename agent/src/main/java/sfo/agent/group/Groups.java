@@ -269,12 +269,12 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         // Fetch the group's state even on a standby, which owns no resources. A standby still needs the group's
         // addresses for its lease gate, and must create the group's users.
         CompletableFuture<GroupViews.Known> shown = new CompletableFuture<>();
-        var unused = shown.thenAccept(view -> self.tell(new Changed(c.group(), view.state())));
+        var _ = shown.thenAccept(view -> self.tell(new Changed(c.group(), view.state())));
         member(c.group()).tell(new GroupMember.Show(shown));
     }
 
     private void repairModes(GroupDefinition group) {
-        var unused = around.runner()
+        var _ = around.runner()
                 .waiting(() -> {
                     around.host().repairModes(group);
                     return group;
@@ -314,7 +314,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         boolean served = Optional.ofNullable(holdings.get(group.name()))
                 .flatMap(Holding::definition)
                 .isPresent();
-        var unused = around.runner()
+        var _ = around.runner()
                 .blocking(() -> around.host().probeFoundations(group, served, Call.within(Duration.ZERO)));
     }
 

@@ -135,7 +135,7 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
                     && assignment.claim().equals(m.claim())
                     && m.claim().appliance().equals(m.from())
                     && assignment.group().volumes().contains(m.volume());
-            var unused = around.runner()
+            var _ = around.runner()
                     .blocking(() -> resize(m, stored))
                     .whenComplete((target, e) -> around.peers()
                             .tell(

@@ -29,7 +29,7 @@ final class HealthPoller {
     void poll(MemberEffect.CheckHealth request) {
         if (running.isDone()) {
             running = start(request, false);
-            var unused = report(request, running);
+            var _ = report(request, running);
         }
     }
 

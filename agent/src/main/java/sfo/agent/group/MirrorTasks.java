@@ -85,39 +85,41 @@ final class MirrorTasks {
 
     private void perform(String group, MirrorTask task) throws HostException {
         Volume volume = task.volume();
-        if (task instanceof MirrorTask.Serve serve) {
-            mirror().holdAfterLinkLoss(group, volume, serve.holdsWrites());
-            mirror().serves(group, volume, call());
-        } else if (task instanceof MirrorTask.Arm arm) {
-            mirror().holdUntilReleased(group, volume, arm.holds());
-        } else if (task instanceof MirrorTask.Release release) {
-            mirror().releaseWrites(group, volume, release.link(), release.discardable(), call());
-        } else if (task instanceof MirrorTask.Connect connect) {
-            MirrorMessage.TargetOpened opened = connect.opened();
-            mirror().connect(group, volume, opened.claim(), opened.target(), false, replica(opened, volume), call());
-        } else if (task instanceof MirrorTask.Begin begin) {
-            mirror().targetBegins(
-                            group,
-                            volume,
-                            begin.request().claim(),
-                            begin.request().target(),
-                            onReplica(group, volume));
-        } else if (task instanceof MirrorTask.Confirm confirm) {
-            mirror().targetSynced(group, volume, confirm.claim(), confirm.link(), call());
-        } else if (task instanceof MirrorTask.Close close) {
-            if (close.appliesTo(mirror().state(group, volume, call()))) {
-                mirror().closeTarget(group, volume, false, call());
+        switch (task) {
+            case MirrorTask.Serve serve -> {
+                mirror().holdAfterLinkLoss(group, volume, serve.holdsWrites());
+                mirror().serves(group, volume, call());
             }
-        } else if (task instanceof MirrorTask.Drop drop) {
-            if (drop.appliesTo(mirror().state(group, volume, call()))) {
-                endLink(group, volume);
+            case MirrorTask.Arm arm -> mirror().holdUntilReleased(group, volume, arm.holds());
+            case MirrorTask.Release release ->
+                mirror().releaseWrites(group, volume, release.link(), release.discardable(), call());
+            case MirrorTask.Connect connect -> {
+                MirrorMessage.TargetOpened opened = connect.opened();
+                mirror().connect(
+                                group, volume, opened.claim(), opened.target(), false, replica(opened, volume), call());
             }
-        } else if (task instanceof MirrorTask.EndLinks end) {
-            endLinks(group, end.links());
-        } else if (task instanceof MirrorTask.Destroy) {
-            mirror().destroy(group, volume, call());
-        } else {
-            throw new IllegalStateException("no handler for " + task);
+            case MirrorTask.Begin begin ->
+                mirror().targetBegins(
+                                group,
+                                volume,
+                                begin.request().claim(),
+                                begin.request().target(),
+                                onReplica(group, volume));
+            case MirrorTask.Confirm confirm ->
+                mirror().targetSynced(group, volume, confirm.claim(), confirm.link(), call());
+            case MirrorTask.Close close -> {
+                if (close.appliesTo(mirror().state(group, volume, call()))) {
+                    mirror().closeTarget(group, volume, false, call());
+                }
+            }
+            case MirrorTask.Drop drop -> {
+                if (drop.appliesTo(mirror().state(group, volume, call()))) {
+                    endLink(group, volume);
+                }
+            }
+            case MirrorTask.EndLinks end -> endLinks(group, end.links());
+            case MirrorTask.Destroy _ -> mirror().destroy(group, volume, call());
+            case MirrorTask.Open _ -> throw new IllegalStateException("no handler for " + task);
         }
     }
 

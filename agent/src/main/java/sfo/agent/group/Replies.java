@@ -28,7 +28,7 @@ final class Replies<K, R> {
     void expect(K key, CompletableFuture<R> reply, Runnable onWorking) {
         var entry = new Expected<>(reply, onWorking);
         expected.put(key, entry);
-        var unused = reply.whenComplete((result, failure) -> expected.remove(key, entry));
+        var _ = reply.whenComplete((result, failure) -> expected.remove(key, entry));
     }
 
     /**

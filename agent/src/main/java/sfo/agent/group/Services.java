@@ -184,7 +184,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
 
     private Behavior<Command> load(Load c) {
         if (isKnown(c.key(), c.service()) && !isLoaded(c.key())) {
-            var unused = runner.history(c.key().group(), c.service())
+            var _ = runner.history(c.key().group(), c.service())
                     .thenAccept(read -> self.tell(new Loaded(c.key(), c.service(), read)));
         }
         return this;
@@ -261,7 +261,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
                         "",
                         ServiceRun.taskOf(k.service())));
         known.put(key, Known.of(k.service(), begun, true));
-        var unused = runner.run(group, k.service(), begun)
+        var _ = runner.run(group, k.service(), begun)
                 .thenAccept(end -> self.tell(new Ended(key, k.service(), end.history(), end.taken())));
     }
 
@@ -275,7 +275,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
         if (unread == null || isLoaded(key)) {
             return runNow(c);
         }
-        var unused = runner.history(c.group(), unread.service())
+        var _ = runner.history(c.group(), unread.service())
                 .thenAccept(read -> self.tell(new LoadedForRun(new Loaded(key, unread.service(), read), c)));
         return this;
     }

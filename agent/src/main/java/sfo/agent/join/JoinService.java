@@ -173,7 +173,7 @@ public final class JoinService implements AutoCloseable {
     }
 
     private void later(Runnable task) {
-        var unused = timer.schedule(task, LINGER.toSeconds(), TimeUnit.SECONDS);
+        var _ = timer.schedule(task, LINGER.toSeconds(), TimeUnit.SECONDS);
     }
 
     private void stopListening() {

@@ -161,7 +161,7 @@ public final class LabDirectory implements AutoCloseable {
     private static void end(ProcessHandle process) {
         process.destroyForcibly();
         try {
-            var unused = process.onExit().get(5, TimeUnit.SECONDS);
+            var _ = process.onExit().get(5, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException e) {

@@ -122,7 +122,7 @@ final class NewConnections implements Workload {
     @Override
     public void start() throws IOException {
         long begin = System.nanoTime();
-        var unused = pace.scheduleWithFixedDelay(
+        var _ = pace.scheduleWithFixedDelay(
                 () -> {
                     if (attempts.getActiveCount() < AT_ONCE) {
                         awaitServer();

@@ -107,7 +107,7 @@ public final class Detour {
                 peer.mirrorAddress(),
                 peer.witness(),
                 peer.fence());
-        var unused = client.post(
+        var _ = client.post(
                         onStorage,
                         Relay.PATH,
                         new Relay(System.nanoTime() - route.heardAt > SILENCE, messages),

@@ -147,7 +147,7 @@ public final class HelloWatch implements AutoCloseable {
 
     private void ask(Settings.Peer peer) {
         if (underWay.putIfAbsent(peer.appliance(), true) == null) {
-            var unused = client.ask(peer).whenComplete((hello, error) -> {
+            var _ = client.ask(peer).whenComplete((hello, error) -> {
                 underWay.remove(peer.appliance());
                 note(peer.appliance(), hello, error);
             });

@@ -43,7 +43,7 @@ public final class Introductions {
         if (Objects.equals(told.put(peer.appliance(), uid), uid)) {
             return;
         }
-        var unused = client.post(peer, Introduction.PATH, registry.self(), Introduction.Reply.class)
+        var _ = client.post(peer, Introduction.PATH, registry.self(), Introduction.Reply.class)
                 .whenComplete((reply, error) -> {
                     if (error == null) {
                         registry.compare(peer.appliance(), reply.listed().orElseGet(registry::self), registry.self());

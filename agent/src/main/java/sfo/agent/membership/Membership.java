@@ -172,25 +172,30 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     }
 
     private Behavior<Command> changed(Changed changed) {
-        if (changed.event() instanceof ClusterEvent.MemberRemoved removed) {
-            members.remove(removed.member().uniqueAddress());
-            unreachable.remove(removed.member().uniqueAddress());
-            toDown.remove(removed.member().uniqueAddress());
-            told(removed.member(), "removed");
-        } else if (changed.event() instanceof ClusterEvent.MemberEvent event) {
-            members.put(event.member().uniqueAddress(), event.member());
-            told(event.member(), state(event.member()));
-        } else if (changed.event() instanceof ClusterEvent.UnreachableMember event) {
-            unreachable.add(event.member().uniqueAddress());
-            told(event.member(), "unreachable");
-            downIfMissed(event.member());
-        } else if (changed.event() instanceof ClusterEvent.ReachableMember event) {
-            unreachable.remove(event.member().uniqueAddress());
-            told(event.member(), "reachable");
-        } else if (changed.event() instanceof ClusterEvent.LeaderChanged event) {
-            leader = event.getLeader();
-        } else {
-            return this;
+        switch (changed.event()) {
+            case ClusterEvent.MemberRemoved removed -> {
+                members.remove(removed.member().uniqueAddress());
+                unreachable.remove(removed.member().uniqueAddress());
+                toDown.remove(removed.member().uniqueAddress());
+                told(removed.member(), "removed");
+            }
+            case ClusterEvent.MemberEvent event -> {
+                members.put(event.member().uniqueAddress(), event.member());
+                told(event.member(), state(event.member()));
+            }
+            case ClusterEvent.UnreachableMember event -> {
+                unreachable.add(event.member().uniqueAddress());
+                told(event.member(), "unreachable");
+                downIfMissed(event.member());
+            }
+            case ClusterEvent.ReachableMember event -> {
+                unreachable.remove(event.member().uniqueAddress());
+                told(event.member(), "reachable");
+            }
+            case ClusterEvent.LeaderChanged event -> leader = event.getLeader();
+            default -> {
+                return this;
+            }
         }
         return publishView();
     }

@@ -77,8 +77,7 @@ public final class ClusterView implements AutoCloseable {
     public synchronized void start() {
         if (!started) {
             started = true;
-            var unused =
-                    clock.scheduleWithFixedDelay(() -> refresh(false), 10, UNWATCHED.toSeconds(), TimeUnit.SECONDS);
+            var _ = clock.scheduleWithFixedDelay(() -> refresh(false), 10, UNWATCHED.toSeconds(), TimeUnit.SECONDS);
         }
     }
 
@@ -99,7 +98,7 @@ public final class ClusterView implements AutoCloseable {
                     CompletionStage<MemberReport> reply = operations.ask(member, new MemberReport.Request(known));
                     source.asking = true;
                     source.askedAt = millis();
-                    var unused = reply.thenAcceptAsync(report -> onReport(member, source, report), clock)
+                    var _ = reply.thenAcceptAsync(report -> onReport(member, source, report), clock)
                             .whenComplete((done, error) -> onEnd(source, error));
                 }
             }

@@ -63,7 +63,7 @@ record Mailer(Monitoring.Mail settings, String user, String password) implements
             }
         } catch (MessagingException e) {
             Exception cause = Objects.requireNonNullElse(e.getNextException(), e);
-            String why = (e.getMessage() + (cause == e ? "" : ": " + cause.getMessage())).strip();
+            String why = (e.getMessage() + (cause.equals(e) ? "" : ": " + cause.getMessage())).strip();
             int code = cause instanceof SMTPAddressFailedException refused
                     ? refused.getReturnCode()
                     : e instanceof SMTPSendFailedException refused ? refused.getReturnCode() : 0;

@@ -107,7 +107,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
                         || shared.dashboard().remote())) {
             tracker = AlertTracker.of(file.read(), millis());
             on = true;
-            var unused = clock.scheduleWithFixedDelay(
+            var _ = clock.scheduleWithFixedDelay(
                     () -> tick(source), TICK.toMillis(), TICK.toMillis(), TimeUnit.MILLISECONDS);
         }
     }

@@ -83,7 +83,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
     public void start(Settings settings, HelloClient client, Effect effect) {
         wiring.complete(new Wiring(settings, client, effect));
         thread.execute(() -> adopt(SharedSettings.NONE));
-        var unused = thread.scheduleWithFixedDelay(
+        var _ = thread.scheduleWithFixedDelay(
                 this::exchangeOrLog, FIRST.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 

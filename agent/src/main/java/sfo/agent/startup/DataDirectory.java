@@ -78,7 +78,7 @@ public final class DataDirectory implements AutoCloseable {
         this.folder = folder;
         this.channel = channel;
         this.disk = disk;
-        var unused = watch.scheduleWithFixedDelay(
+        var _ = watch.scheduleWithFixedDelay(
                 this::checkDisk, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 

@@ -341,29 +341,27 @@ final class Mirror {
             continueAfterReplicaError(participant);
         }
         boolean both = linked(participant, s) && !s.node.frozen;
-        switch (mine.sync) {
+        return switch (mine.sync) {
             case REPLICATING -> {
                 if (both) {
                     mine.data.add(record);
                     s.copy.data.add(record);
                 }
-                return both;
+                yield both;
             }
             case SYNCING -> {
                 if (both) {
                     mine.data.add(record);
                 }
-                return both;
+                yield both;
             }
             case SOLO, LOST -> {
                 mine.data.add(record);
                 mine.written = true;
-                return true;
+                yield true;
             }
-            default -> {
-                return false;
-            }
-        }
+            default -> false;
+        };
     }
 
     /** Neither engine holds writes when the replica answers one with an I/O error. */

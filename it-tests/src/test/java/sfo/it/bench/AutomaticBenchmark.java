@@ -23,12 +23,6 @@ import sfo.ops.exec.Exec;
 final class AutomaticBenchmark {
     private static final Pattern REACTION =
             Pattern.compile("automatic (failover|handover) of group demo|: repair \\d of |restarting failed resources");
-    private static final String LOAD = """
-            for n in $(seq $(($(nproc) * 2))); do timeout %1$d sha256sum /dev/zero & done
-            for file in %2$s/load %3$s/load; do
-                timeout %1$d sh -c "while :; do dd if=/dev/urandom of=$file bs=1M count=128 conv=fsync; done" &
-            done
-            """;
 
     /** @param survivor the appliance that serves after the fault on a */
     private record Case(String name, Fault fault, String survivor) {}
@@ -133,8 +127,12 @@ final class AutomaticBenchmark {
         try (Cluster cluster = withFences().group("--lease 2").serve()) {
             enableAutomaticFailover(cluster);
             RunningClient client = startWriter(cluster, "n", "records");
-            cluster.home()
-                    .spawn(LOAD.formatted(
+            cluster.home().spawn("""
+                            for n in $(seq $(($(nproc) * 2))); do timeout %1$d sha256sum /dev/zero & done
+                            for file in %2$s/load %3$s/load; do
+                                timeout %1$d sh -c "while :; do dd if=/dev/urandom of=$file bs=1M count=128 conv=fsync; done" &
+                            done
+                            """.formatted(
                             time.toSeconds(), Cluster.TANK, cluster.home().data()));
             long lost = bench.countingFlushes(cluster, "load", () -> lostPings(cluster, time));
             client.awaitWrite();

@@ -31,7 +31,7 @@ final class ImpactTable {
         }
         lines.add(row("target", ImpactTable::verdict));
         all.forEach(impact -> lines.addAll(impact.misses()));
-        return lines;
+        return List.copyOf(lines);
     }
 
     private String row(String title, Function<List<Impact>, String> cell) {

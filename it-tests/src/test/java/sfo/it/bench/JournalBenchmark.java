@@ -73,7 +73,7 @@ final class JournalBenchmark {
     }
 
     private static void repeatLastEdit(Path data) throws IOException {
-        var unused = Journal.check(data, "a", false); // Loads the native library.
+        var _ = Journal.check(data, "a", false); // Loads the native library.
         try (DB db = JniDBFactory.factory.open(data.resolve("journal").toFile(), new Options())) {
             Map<Integer, Long> last = new HashMap<>();
             Map<Integer, Map<String, PersistentMessage>> edit = new HashMap<>();

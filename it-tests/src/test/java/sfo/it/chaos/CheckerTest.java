@@ -16,8 +16,6 @@ import sfo.protocol.model.Engine;
 
 /** Tests that each check rejects an invalid history and accepts a valid history that differs only slightly. */
 class CheckerTest {
-    private static final String FRAME =
-            "%d.%03d000 p0%s   P   ifindex 5 02:00:00:00:00:01 ethertype ARP (0x0806), length 48";
 
     /**
      * @param lines one event each: {@code START} or {@code START-END} in seconds, followed by the event's fields.
@@ -46,7 +44,8 @@ class CheckerTest {
     }
 
     private static String frame(int millis, String appliance) {
-        return FRAME.formatted(millis / 1000, millis % 1000, appliance);
+        return "%d.%03d000 p0%s   P   ifindex 5 02:00:00:00:00:01 ethertype ARP (0x0806), length 48"
+                .formatted(millis / 1000, millis % 1000, appliance);
     }
 
     @Test

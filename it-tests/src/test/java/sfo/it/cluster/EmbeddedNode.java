@@ -103,7 +103,7 @@ public final class EmbeddedNode extends LocalNode {
         earlierLogLength = log().length();
         frozen = false;
         super.startAgent(properties);
-        var unused = process().onExit().thenRun(this::updateRelays);
+        var _ = process().onExit().thenRun(this::updateRelays);
         updateRelays();
     }
 

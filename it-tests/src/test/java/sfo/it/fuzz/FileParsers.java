@@ -135,7 +135,7 @@ final class FileParsers {
 
     static void pid(byte[] input) throws IOException {
         PidFile file = new PidFile(file("pid", input), pid -> true);
-        var unused = file.pid().orElseThrow(IOException::new);
+        var _ = file.pid().orElseThrow(IOException::new);
         file.forget();
     }
 

@@ -125,7 +125,7 @@ public final class NewerVersion {
         Path newest;
         try (Stream<Path> files = Files.list(folder)) {
             newest = files.filter(file -> file.toString().endsWith(".json"))
-                    .max(Comparator.comparing(NewerVersion::sequence))
+                    .max(Comparator.comparingLong(NewerVersion::sequence))
                     .orElseThrow();
         }
         List<String> lines = Files.readAllLines(newest);

@@ -188,7 +188,7 @@ final class VolumeDriver {
 
     private void awaitChange(Call call) {
         try {
-            boolean unused = changes.tryAcquire(call.left().toMillis(), TimeUnit.MILLISECONDS);
+            var _ = changes.tryAcquire(call.left().toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }

@@ -149,7 +149,7 @@ class AccessIT extends Scenario {
         cluster.awaitReady(a);
 
         a.failStep("restore-copy", "after hang-ms 600000");
-        var unused = a.sfo.begin("snapshot restore demo/tank monday -y");
+        var _ = a.sfo.begin("snapshot restore demo/tank monday -y");
         until("the data is copied", () -> !a.hasStepFault("restore-copy"));
         cluster.failOverTo(b);
         until("the restore has ended", () -> b.succeeds("test ! -e " + TANK + "/.sfo/snapshot-restore.json"));

@@ -143,7 +143,7 @@ class CrashIT {
                 awaitLease();
                 assertThat(cluster.answering()).containsExactly(b);
                 cluster.prepareUndo();
-                var unused = b.sfo.begin("undo demo");
+                var _ = b.sfo.begin("undo demo");
             }
             cluster.awaitCrash(a, round.what());
             assertThat(cluster.answering()).hasSizeLessThanOrEqualTo(1);

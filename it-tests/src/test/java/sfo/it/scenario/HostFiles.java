@@ -55,9 +55,10 @@ public final class HostFiles {
 
     /** A new, empty block device that every appliance on this machine's kernel sees. */
     static String loopDevice(Cluster cluster, int mebibytes) {
-        String script = "file=$(mktemp -p '%s'); truncate -s %dM \"$file\"; losetup --find --show \"$file\"";
-        String device =
-                Shell.LOCAL.sh(script.formatted(cluster.folder(), mebibytes)).strip();
+        String device = Shell.LOCAL
+                .sh("file=$(mktemp -p '%s'); truncate -s %dM \"$file\"; losetup --find --show \"$file\""
+                        .formatted(cluster.folder(), mebibytes))
+                .strip();
         cluster.closeAtEnd(() -> Shell.LOCAL.output("losetup", "--detach", device));
         return device;
     }

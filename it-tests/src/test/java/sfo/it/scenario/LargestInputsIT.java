@@ -85,7 +85,7 @@ class LargestInputsIT extends Scenario {
 
         // The standby forwards the command, and a file of up to half the size.
         for (Node member : cluster.members()) {
-            int bytes = member == a ? 16 * MIB : 8 * MIB;
+            int bytes = member.equals(a) ? 16 * MIB : 8 * MIB;
             answers(member, BACKUP + file(bytes, "", number -> "x\n", ""));
             for (String payload : List.of("x", "€")) {
                 String body = Files.readString(

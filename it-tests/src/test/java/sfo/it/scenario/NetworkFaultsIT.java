@@ -141,7 +141,9 @@ class NetworkFaultsIT extends Scenario {
     }
 
     private void dropOnSwitch(String hook, String frames) {
-        String table = "table bridge fault { chain f { type filter hook %s priority 0; %s drop; }; }";
-        lan().output("nft", table.formatted(hook, frames));
+        lan().output(
+                        "nft",
+                        "table bridge fault { chain f { type filter hook %s priority 0; %s drop; }; }"
+                                .formatted(hook, frames));
     }
 }

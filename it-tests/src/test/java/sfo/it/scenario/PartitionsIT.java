@@ -32,7 +32,7 @@ class PartitionsIT extends Scenario {
     private static final String FROM_A = "ether type ip ether saddr { 02:5f:00:00:00:0b, 02:5f:00:00:01:0b }";
 
     /** The traffic that b drops, as nftables rules. */
-    private enum Cut {
+    enum Cut {
         AGENT_PORTS(drop("input", "tcp dport { 7800, 7801 }")
                 + drop("input", "tcp sport { 7800, 7801 }")
                 + drop("output", "tcp dport { 7800, 7801 }")

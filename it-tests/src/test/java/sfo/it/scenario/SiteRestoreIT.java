@@ -116,7 +116,7 @@ class SiteRestoreIT extends Scenario {
         assertThat(moved.join().out()).contains("MiB written");
 
         cluster.awaitMirrors(b, a);
-        var unused = beginHeld(b, restore);
+        var _ = beginHeld(b, restore);
         cluster.failOverTo(a);
         a.sfo.must(restore);
         HostFiles.assertLetterServed(cluster);

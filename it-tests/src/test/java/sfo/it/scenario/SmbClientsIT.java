@@ -18,15 +18,6 @@ import sfo.testing.LongTest;
 /** Programs that do continuous I/O must see no errors, with default cifs mount options and ordinary shares. */
 @LongTest
 class SmbClientsIT extends Scenario {
-    /** Prints a line for each round, until the file stop exists. Some of its phases write no data. */
-    private static final String ARCHIVES = """
-    mkdir -p /run/tree/a /run/tree/b; cd /run/tree; seq 3000 | tee a/1 a/2 b/1 b/2 >top; tar -cf /run/tar .
-    cd %s
-    until [ -e /run/stop ]; do
-        mkdir one && tar -C one -oxf /run/tar && cp -r one two && diff -r two /run/tree && rm -r one two && echo ok || break
-    done >/run/rounds 2>&1
-    touch /run/stopped
-    """;
 
     private final Applications applications = new Applications();
     private List<RunningClient> programs = List.of();
@@ -45,7 +36,15 @@ class SmbClientsIT extends Scenario {
                 guest.start(Program.COPY),
                 withoutLeases.start(Program.CREATE, Duration.ZERO));
         programs.forEach(applications::add);
-        client.spawn(ARCHIVES.formatted(guest.path()));
+        // Prints a line for each round, until the file stop exists. Some of its phases write no data.
+        client.spawn("""
+                mkdir -p /run/tree/a /run/tree/b; cd /run/tree; seq 3000 | tee a/1 a/2 b/1 b/2 >top; tar -cf /run/tar .
+                cd %s
+                until [ -e /run/stop ]; do
+                    mkdir one && tar -C one -oxf /run/tar && cp -r one two && diff -r two /run/tree && rm -r one two && echo ok || break
+                done >/run/rounds 2>&1
+                touch /run/stopped
+                """.formatted(guest.path()));
         long since = System.nanoTime();
 
         run(a, "share set demo d --option comment=Documents");

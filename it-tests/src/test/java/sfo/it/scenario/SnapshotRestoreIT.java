@@ -61,7 +61,7 @@ class SnapshotRestoreIT extends Scenario {
 
     private void pauseRestoreAfterCopy(Node active, String... options) {
         active.failStep("restore-copy", "after hang-ms 600000");
-        var unused = active.sfo.begin(RESTORE, options);
+        var _ = active.sfo.begin(RESTORE, options);
         until("the data is copied", () -> !active.hasStepFault("restore-copy"));
     }
 

@@ -12,6 +12,6 @@ public final class StateFuzzing {
     public static void classify(byte[] name) throws IOException {
         Path path = Tree.TOP.relativize(Tree.path(name));
         CopyFuzzing.isSecret(path);
-        var unused = StateFile.of(path).orElseThrow(IOException::new);
+        var _ = StateFile.of(path).orElseThrow(IOException::new);
     }
 }

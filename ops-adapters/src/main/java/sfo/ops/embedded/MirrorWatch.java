@@ -57,7 +57,7 @@ final class MirrorWatch implements AutoCloseable {
             return thread;
         });
         timer = Optional.of(every);
-        var unused = every.scheduleWithFixedDelay(
+        var _ = every.scheduleWithFixedDelay(
                 () -> {
                     if (!host.hasPower()) {
                         every.shutdown();

@@ -55,7 +55,7 @@ public final class Exec {
     private static final ExecutorService PIPES = DaemonThreads.pool("exec-pipe");
 
     static {
-        LaunchMechanism.choose();
+        ProcessStarts.chooseMechanism();
     }
 
     private final UnaryOperator<List<String>> started;

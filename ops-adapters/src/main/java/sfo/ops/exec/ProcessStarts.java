@@ -1,6 +1,8 @@
 package sfo.ops.exec;
 
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,5 +38,28 @@ public final class ProcessStarts {
                 .thenApply(all -> true)
                 .completeOnTimeout(false, LONGEST_SECONDS, TimeUnit.SECONDS)
                 .join();
+    }
+
+    /**
+     * Replaces the JDK's default way to start a process, whose jspawnhelper refuses to work for a running JVM once the JDK
+     * on disk has been updated. FORK copies the JVM's page tables: with a heap of 100 MiB, it takes 5.4 ms for each
+     * command, and VFORK 0.6 ms. Java 25 deprecates VFORK, so later versions get FORK.
+     */
+    static void chooseMechanism() {
+        String property = "jdk.lang.Process.launchMechanism";
+        if (System.getProperty(property) != null || Architecture.current().isEmpty()) {
+            return;
+        }
+        System.setProperty(property, Runtime.version().feature() == 25 ? "VFORK" : "FORK");
+        // When the JDK reads the property, it prints advice to remove it, which a user cannot follow.
+        PrintStream err = System.err;
+        System.setErr(new PrintStream(OutputStream.nullOutputStream()));
+        try {
+            Class.forName("java.lang.ProcessImpl");
+        } catch (ClassNotFoundException e) {
+            throw new IllegalStateException("this JDK has no java.lang.ProcessImpl", e);
+        } finally {
+            System.setErr(err);
+        }
     }
 }

@@ -99,7 +99,7 @@ public final class Streaming implements AutoCloseable {
     }
 
     void whenKilled(Runnable action) {
-        var unused = process.onExit().thenAccept(ended -> {
+        var _ = process.onExit().thenAccept(ended -> {
             if (ended.exitValue() > SIGNALED) {
                 action.run();
             }

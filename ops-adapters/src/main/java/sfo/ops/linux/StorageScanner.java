@@ -150,7 +150,7 @@ public final class StorageScanner {
             }
             found.add(resource(name, events.getOrDefault(name, ""), mounted));
         }
-        return found;
+        return List.copyOf(found);
     }
 
     private static FoundView resource(String name, String events, Map<String, String> mounted) {

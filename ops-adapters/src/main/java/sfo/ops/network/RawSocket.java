@@ -206,7 +206,7 @@ public final class RawSocket implements AutoCloseable {
 
     /** Like {@link #send(byte[])}, but treats a full queue or an expired lease as ordinary packet loss. */
     void trySend(byte[] frame) throws HostException {
-        boolean unused = passes(frame, new byte[0]);
+        var _ = passes(frame, new byte[0]);
     }
 
     /** Sends to an IP address, by the kernel's routes. */

@@ -81,7 +81,7 @@ public record RunHistory(List<Run> runs, List<String> retained, List<String> pat
                                 Integer.parseInt(run.group(1)), at, all.contains(path + "/" + RsyncCopy.MANIFEST))));
             }
         }
-        runs.sort(Comparator.comparing(Run::number));
+        runs.sort(Comparator.comparingInt(Run::number));
         return new RunHistory(
                 runs,
                 all.stream().filter(path -> time(path).isPresent()).sorted().toList(),

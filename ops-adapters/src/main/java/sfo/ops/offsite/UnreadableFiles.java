@@ -68,7 +68,7 @@ record UnreadableFiles(SnapshotVolume volume, String snapshot, Cancellation canc
                     return FileVisitResult.CONTINUE;
                 }
 
-                /** A path can be too long to open. If it is the cause, the repeated send reports the error. */
+                // A path can be too long to open. If it is the cause, the repeated send reports the error.
                 @Override
                 public FileVisitResult visitFileFailed(Path file, IOException e) {
                     return FileVisitResult.CONTINUE;

@@ -48,7 +48,7 @@ final class Worker {
 
     void wake() {
         if (due.compareAndSet(false, true)) {
-            var unused = executor.schedule(this::runCheck, DELAY.toMillis(), TimeUnit.MILLISECONDS);
+            var _ = executor.schedule(this::runCheck, DELAY.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 

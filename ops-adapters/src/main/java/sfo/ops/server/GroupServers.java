@@ -282,7 +282,7 @@ public final class GroupServers {
         for (ProcessHandle process : processes) {
             boolean child = process.parent().filter(processes::contains).isPresent();
             if (!child && watched.add(process)) {
-                var unused = process.onExit().thenAccept(ended -> {
+                var _ = process.onExit().thenAccept(ended -> {
                     watched.remove(ended);
                     listeners.forEach(listener -> listener.accept(server.group()));
                 });

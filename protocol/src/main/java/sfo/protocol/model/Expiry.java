@@ -3,6 +3,7 @@ package sfo.protocol.model;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -50,6 +51,6 @@ public final class Expiry {
                 expired.add(readings.get(i + 1));
             }
         }
-        return expired;
+        return Collections.unmodifiableSet(expired);
     }
 }

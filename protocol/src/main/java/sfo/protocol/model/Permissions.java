@@ -77,8 +77,9 @@ public final class Permissions {
     public Permissions(GroupDefinition group) {
         this.group = group;
         this.localNetworks = Audience.localNetworks(group);
-        for (Share share :
-                group.shares().stream().sorted(Comparator.comparing(Share::id)).toList()) {
+        for (Share share : group.shares().stream()
+                .sorted(Comparator.comparingInt(Share::id))
+                .toList()) {
             if (share.protocol() == Share.Protocol.NFS) {
                 exported.add(share.place());
                 aboveExports.addAll(share.placeAndParents());

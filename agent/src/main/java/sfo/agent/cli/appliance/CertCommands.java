@@ -21,7 +21,7 @@ import sfo.protocol.control.Answer;
         description = "Show and renew this appliance's TLS certificates.",
         subcommands = {CertCommands.Show.class, CertCommands.Renew.class})
 final class CertCommands extends CommandGroup {
-    private abstract static class Verb extends Subcommand {
+    abstract static class Verb extends Subcommand {
         @Override
         protected final String render(Object body) {
             InUse used = (InUse) body;

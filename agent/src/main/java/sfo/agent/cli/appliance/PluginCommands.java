@@ -14,7 +14,7 @@ import sfo.protocol.control.Answer;
 final class PluginCommands {
     private PluginCommands() {}
 
-    private abstract static class PackageChange extends Subcommand {
+    abstract static class PackageChange extends Subcommand {
         @Parameters(
                 paramLabel = "NAME",
                 description = "A plugin from sfo plugin list, FenceAgents, or simple-failover for the built-in mirror,"

@@ -45,7 +45,7 @@ final class SetupCommands {
 
     private SetupCommands() {}
 
-    private abstract static class Setup extends Subcommand {
+    abstract static class Setup extends Subcommand {
         @Option(
                 names = "--name",
                 paramLabel = "APPLIANCE",

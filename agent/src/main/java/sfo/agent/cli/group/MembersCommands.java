@@ -54,7 +54,7 @@ public final class MembersCommands {
         }
     }
 
-    private abstract static class Change extends Subcommand {
+    abstract static class Change extends Subcommand {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
         String group = "";
 
@@ -105,7 +105,7 @@ public final class MembersCommands {
     }
 
     /** Base class of the commands that set up a new member. */
-    private abstract static class Join extends Change {
+    abstract static class Join extends Change {
         @Mixin
         NewMember form = new NewMember();
 

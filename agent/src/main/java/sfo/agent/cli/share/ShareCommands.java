@@ -96,7 +96,7 @@ final class ShareCommands extends CommandGroup {
 
         /** Reports a malformed client before the agent is contacted. */
         final void checkSyntax(List<String> clients) {
-            var unused = smb ? normalizedClients(clients) : NfsArguments.rules(clients);
+            var _ = smb ? normalizedClients(clients) : NfsArguments.rules(clients);
         }
 
         /** The share's list of clients. For NFS, the rules are put into {@code options}. */

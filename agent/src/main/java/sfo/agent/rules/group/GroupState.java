@@ -168,7 +168,7 @@ public record GroupState(
             next.overridden = Optional.empty();
         } else if (event instanceof GroupEvent.MirrorWanted e) {
             Set<String> unwanted = new TreeSet<>(unmirrored);
-            boolean unused = e.wanted() ? unwanted.remove(e.volume()) : unwanted.add(e.volume());
+            var _ = e.wanted() ? unwanted.remove(e.volume()) : unwanted.add(e.volume());
             next.unmirrored = Set.copyOf(unwanted);
         } else if (event instanceof GroupEvent.Skipped e) {
             next.skipped = e.resources();

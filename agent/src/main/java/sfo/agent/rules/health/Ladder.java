@@ -92,7 +92,7 @@ public final class Ladder {
                 Fault.Kind.OTHER);
         return faults.stream()
                 .filter(fault -> order.contains(fault.kind()))
-                .min(Comparator.comparing(fault -> order.indexOf(fault.kind())));
+                .min(Comparator.comparingInt(fault -> order.indexOf(fault.kind())));
     }
 
     /**

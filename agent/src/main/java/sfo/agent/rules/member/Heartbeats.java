@@ -31,7 +31,7 @@ final class Heartbeats {
             .on(Conclusion.PermitUsed.class, (s, used) -> s.m.giver.commit(s.peer + " is serving the group"))
             .on(
                     Conclusion.PermitUnused.class,
-                    (s, unused) -> s.m.giver.onUnused(
+                    (s, _) -> s.m.giver.onUnused(
                             s.peer,
                             s.peer + " did not take over; for the cause, on " + s.peer + ", run: sfo history "
                                     + s.m.context.group()))

@@ -83,7 +83,7 @@ public final class CopyAdvice {
                         "volume " + volume.name()
                                 + " has no snapshots, so the copy will lack its LUNs and not be from one point in time",
                         "use a volume with btrfs or ZFS, or one that the agents mirror")));
-        return reasons;
+        return List.copyOf(reasons);
     }
 
     /**

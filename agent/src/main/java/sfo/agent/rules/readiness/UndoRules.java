@@ -46,7 +46,7 @@ public final class UndoRules {
             }
             ReplicaRules.unusable(to, state).ifPresent(reasons::add);
         }
-        return reasons;
+        return List.copyOf(reasons);
     }
 
     /**

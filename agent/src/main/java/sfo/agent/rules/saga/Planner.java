@@ -271,7 +271,7 @@ public final class Planner {
             Resource asked = new Resource.AnsweringTargets(group, targets, address);
             answering.add(add(steps, "verify.iscsi", Phase.VERIFY, asked, List.of(started), 30_000));
         }
-        return answering;
+        return List.copyOf(answering);
     }
 
     /** Adds the user's units in sequence, and returns the id of the last. */

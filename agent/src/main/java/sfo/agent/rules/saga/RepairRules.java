@@ -107,18 +107,13 @@ public final class RepairRules {
     }
 
     private static Optional<String> slot(Step step) {
-        Resource resource = step.resource();
-        if (resource instanceof Resource.FreeAddress r) {
-            return Optional.of(r.definition().slot());
-        } else if (resource instanceof Resource.ClosedInterface r) {
-            return Optional.of(r.definition().slot());
-        } else if (resource instanceof Resource.IsolationLease r) {
-            return Optional.of(r.slot());
-        } else if (resource instanceof Resource.RaisedInterface r) {
-            return Optional.of(r.definition().slot());
-        }
-        return resource instanceof Resource.OpenInterface r
-                ? Optional.of(r.definition().slot())
-                : Optional.empty();
+        return switch (step.resource()) {
+            case Resource.FreeAddress r -> Optional.of(r.definition().slot());
+            case Resource.ClosedInterface r -> Optional.of(r.definition().slot());
+            case Resource.IsolationLease r -> Optional.of(r.slot());
+            case Resource.RaisedInterface r -> Optional.of(r.definition().slot());
+            case Resource.OpenInterface r -> Optional.of(r.definition().slot());
+            default -> Optional.empty();
+        };
     }
 }

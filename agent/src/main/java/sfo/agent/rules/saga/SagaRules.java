@@ -315,7 +315,7 @@ public final class SagaRules {
             }
         }
         if (!acts.isEmpty() || underWay) {
-            return acts;
+            return List.copyOf(acts);
         }
         boolean handsOver = state.undo().isPresent() && state.handOver().isEmpty();
         if (!stuck.isEmpty() && handsOver && !released) {

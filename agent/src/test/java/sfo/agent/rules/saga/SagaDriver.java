@@ -217,22 +217,23 @@ final class SagaDriver {
     }
 
     private Optional<SagaEvent> event(Act act) {
-        if (act instanceof Act.Do a) {
-            return Optional.of(new SagaEvent.StepIntended(next(), a.step().id(), Facts.NOTHING, NOON));
-        } else if (act instanceof Act.Fail a) {
-            troubles.add("permit ran out");
-            return Optional.of(new SagaEvent.StepFailed(next(), a.step().id(), a.why(), 0, NOON));
-        } else if (act instanceof Act.Undo a) {
-            return Optional.of(new SagaEvent.InverseIntended(next(), a.step().id(), NOON));
-        } else if (act instanceof Act.TurnBack a) {
-            return Optional.of(new SagaEvent.TurnedBack(next(), a.why(), NOON));
-        } else if (act instanceof Act.GiveUpUndo a) {
-            troubles.add("undo given up");
-            return Optional.of(new SagaEvent.UndoGivenUp(next(), a.why(), NOON));
-        } else if (act instanceof Act.End a) {
-            return Optional.of(new SagaEvent.Ended(next(), a.outcome(), a.openItems(), NOON));
-        }
-        return Optional.empty();
+        return switch (act) {
+            case Act.Do a ->
+                Optional.of(new SagaEvent.StepIntended(next(), a.step().id(), Facts.NOTHING, NOON));
+            case Act.Fail a -> {
+                troubles.add("permit ran out");
+                yield Optional.of(new SagaEvent.StepFailed(next(), a.step().id(), a.why(), 0, NOON));
+            }
+            case Act.Undo a ->
+                Optional.of(new SagaEvent.InverseIntended(next(), a.step().id(), NOON));
+            case Act.TurnBack a -> Optional.of(new SagaEvent.TurnedBack(next(), a.why(), NOON));
+            case Act.GiveUpUndo a -> {
+                troubles.add("undo given up");
+                yield Optional.of(new SagaEvent.UndoGivenUp(next(), a.why(), NOON));
+            }
+            case Act.End a -> Optional.of(new SagaEvent.Ended(next(), a.outcome(), a.openItems(), NOON));
+            default -> Optional.empty();
+        };
     }
 
     private void begin(Act act) {

@@ -9,6 +9,6 @@ public final class KernelLogFuzzing {
 
     public static void read(String log) throws IOException {
         DrbdKernelLog.showsSplitBrain(log, "g1-tank", "7");
-        var unused = BlockErrorLog.parse(log).orElseThrow(IOException::new);
+        var _ = BlockErrorLog.parse(log).orElseThrow(IOException::new);
     }
 }

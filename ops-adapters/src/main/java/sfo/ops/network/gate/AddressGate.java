@@ -86,7 +86,7 @@ public final class AddressGate implements AutoCloseable {
                 if (update(Call.within(LIMIT)).problem().isEmpty()) {
                     pending.acquire();
                 } else {
-                    boolean unused = pending.tryAcquire(RETRY.toSeconds(), TimeUnit.SECONDS);
+                    var _ = pending.tryAcquire(RETRY.toSeconds(), TimeUnit.SECONDS);
                 }
                 pending.drainPermits();
             }

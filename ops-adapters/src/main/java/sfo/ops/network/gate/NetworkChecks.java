@@ -108,6 +108,6 @@ public final class NetworkChecks {
                         "check the gateway, and the NIC's switch port and VLAN"));
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 }

@@ -54,7 +54,7 @@ final class SmbConfReader {
             items.addAll(serverItems(server, defaults, testparm(server, exec, call)));
             server.forEach(source -> items.addAll(source.unread()));
         }
-        return items;
+        return List.copyOf(items);
     }
 
     /**

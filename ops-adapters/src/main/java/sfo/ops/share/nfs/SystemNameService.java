@@ -76,7 +76,7 @@ public final class SystemNameService implements NameService {
         try {
             keys.forEach(key -> pool.execute(() -> lookup.apply(key).ifPresent(answer -> answers.put(key, answer))));
             pool.shutdown();
-            var unused = pool.awaitTermination(call.left().toNanos(), TimeUnit.NANOSECONDS);
+            var _ = pool.awaitTermination(call.left().toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {

@@ -9,6 +9,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -111,7 +112,7 @@ public record Metadata(
                 }
             }
         }
-        return attributes;
+        return Collections.unmodifiableMap(attributes);
     }
 
     /** Opens a regular file; empty if the path is now something else, such as a FIFO, whose opening would block. */

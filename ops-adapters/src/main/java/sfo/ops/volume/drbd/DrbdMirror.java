@@ -332,7 +332,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     private void onEvent(String event) {
         Matcher name = RESOURCE.matcher(event);
         if (name.find() && told.add(name.group(1))) {
-            var unused = watcher.schedule(() -> lookAt(name.group(1)), COALESCE_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = watcher.schedule(() -> lookAt(name.group(1)), COALESCE_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

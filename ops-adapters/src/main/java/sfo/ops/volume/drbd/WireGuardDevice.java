@@ -35,22 +35,6 @@ record WireGuardDevice(Exec exec, int port) {
     /** The age after which WireGuard rejects a session key. */
     private static final int SESSION_SECONDS = 180;
 
-    /**
-     * A packet filter that admits only the tunnelled connection, because other services may trust a client that has a
-     * loopback address.
-     */
-    private static final String FILTER = """
-            table ip %1$s {
-              chain input {
-                type filter hook input priority -10
-                iifname "%1$s" ip daddr { %3$s, %4$s } tcp dport %2$s accept
-                iifname "%1$s" ip daddr { %3$s, %4$s } tcp sport %2$s tcp flags & (syn | ack) != syn accept
-                iifname "%1$s" drop
-                ip daddr { %3$s, %4$s } drop
-              }
-            }
-            """;
-
     /** An end of the tunnel. The member whose name sorts first uses FIRST. */
     enum End {
         FIRST("127.83."),
@@ -161,7 +145,20 @@ record WireGuardDevice(Exec exec, int port) {
         if (!KEY.matcher(peer.publicKey()).matches()) {
             throw new HostException("the peer's public key is malformed; expected 32 bytes in Base64");
         }
-        replaceFilter(FILTER.formatted(name(), port, End.FIRST.address(port), End.SECOND.address(port)), call);
+        // A packet filter that admits only the tunnelled connection, because other services may trust a client that has
+        // a
+        // loopback address.
+        replaceFilter("""
+                table ip %1$s {
+                  chain input {
+                    type filter hook input priority -10
+                    iifname "%1$s" ip daddr { %3$s, %4$s } tcp dport %2$s accept
+                    iifname "%1$s" ip daddr { %3$s, %4$s } tcp sport %2$s tcp flags & (syn | ack) != syn accept
+                    iifname "%1$s" drop
+                    ip daddr { %3$s, %4$s } drop
+                  }
+                }
+                """.formatted(name(), port, End.FIRST.address(port), End.SECOND.address(port)), call);
         try {
             Files.writeString(sysctls().resolve("route_localnet"), "1");
         } catch (IOException e) {

@@ -130,7 +130,7 @@ final class QemuVolumes implements AutoCloseable {
 
     void lookAfter(QemuVolume side, Duration delay) {
         try {
-            var unused = watcher.schedule(() -> examine(side), delay.toMillis(), TimeUnit.MILLISECONDS);
+            var _ = watcher.schedule(() -> examine(side), delay.toMillis(), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException closed) {
             LOG.debug("{}/{} changed after monitoring stopped", side.group, side.name);
         }

@@ -150,7 +150,7 @@ record BtrfsLayout(Btrfs fs) implements Layout {
                 paths.add(directory.resolve(name));
             }
         }
-        return paths;
+        return List.copyOf(paths);
     }
 
     /** Where the device stores these addresses. */

@@ -170,7 +170,7 @@ public record VolumeRepair(String self, LocalCopy copy, Replica replica, Zfs zfs
                 }
             }
 
-            /** ZFS cannot tell what it stores at an offset, so the whole pool is searched, and only once. */
+            // ZFS cannot tell what it stores at an offset, so the whole pool is searched, and only once.
             @Override
             public void finish(Guard guard) throws HostException {
                 Optional<PoolRepair> pool = differing.isEmpty() ? Optional.empty() : pool();

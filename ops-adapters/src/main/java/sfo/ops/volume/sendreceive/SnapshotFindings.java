@@ -32,7 +32,7 @@ record SnapshotFindings(Zfs zfs, String group, Volume volume) {
         } catch (HostException e) {
             findings.add(unchecked(e));
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     List<Reason> ofPool(Call call) {

@@ -85,7 +85,7 @@ public final class SnapshotMirror implements Mirror, CountedProgress, AutoClosea
         this.every = every;
         this.exec = exec;
         this.zfs = zfs;
-        var unused = watcher.scheduleWithFixedDelay(() -> sides.forEach(this::look), 1, 1, TimeUnit.SECONDS);
+        var _ = watcher.scheduleWithFixedDelay(() -> sides.forEach(this::look), 1, 1, TimeUnit.SECONDS);
     }
 
     /** The missing prerequisites of btrfs and ZFS volumes, by plugin. */

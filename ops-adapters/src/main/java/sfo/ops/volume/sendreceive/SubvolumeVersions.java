@@ -182,7 +182,7 @@ final class SubvolumeVersions implements Versions {
      */
     void updateAccessTimes() throws HostException {
         for (String version : list(live)) {
-            var unused = SnapServices.took(volume, version);
+            var _ = SnapServices.took(volume, version);
         }
     }
 

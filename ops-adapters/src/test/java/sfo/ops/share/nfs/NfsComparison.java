@@ -138,7 +138,7 @@ final class NfsComparison {
         assertThat(directories).contains(read.out());
         Path directory = old.resolve(read.out());
         String name = UUID.randomUUID().toString();
-        var unused = run(user, "nfs-cp", directory.resolve("hello").toString(), url.formatted(name));
+        var _ = run(user, "nfs-cp", directory.resolve("hello").toString(), url.formatted(name));
         Path created = directory.resolve(name);
         return read.out() + " "
                 + (Files.exists(created) ? id(created, "unix:uid") + ":" + id(created, "unix:gid") : "ro");

@@ -35,12 +35,6 @@ class DrbdFailureHandlerTest {
             exists peer-device name:sfo-g1.tank replication:Established peer-disk:%s
             """;
 
-    private static final String PROC = """
-            version: 8.4.11 (api:1/proto:86-101)
-            10: cs:Connected ro:Secondary/Primary ds:UpToDate/UpToDate C r-----
-            100: cs:%s ro:%s/Secondary ds:Failed/%s C %s-----
-            """;
-
     /** A freeze ends at the script's first pause, as when DRBD ends it by itself. */
     private static final String RUN = """
             cd "$0"
@@ -82,7 +76,11 @@ class DrbdFailureHandlerTest {
                     root.resolve("driver"),
                     version9
                             ? "version: 9.2.0\n"
-                            : PROC.formatted(connection, role, peerDisk, suspended.equals("no") ? "r" : "s"));
+                            : """
+            version: 8.4.11 (api:1/proto:86-101)
+            10: cs:Connected ro:Secondary/Primary ds:UpToDate/UpToDate C r-----
+            100: cs:%s ro:%s/Secondary ds:Failed/%s C %s-----
+            """.formatted(connection, role, peerDisk, suspended.equals("no") ? "r" : "s"));
             Files.writeString(
                     root.resolve("status"), STATUS.formatted(role, suspended, connection, "Failed", peerDisk));
             assertThat(runHandler(root, sameLink))

@@ -198,7 +198,7 @@ public final class LocalMonitoring implements MonitoringOperations {
                         .filter(found -> !ReasonCode.RESOURCE_OFFLINE.isIn(found.reasons()))
                         .isEmpty()) {
             findings.put(group.name(), new Findings(now, claim, more));
-            var unused = health.withFindings(answer, false)
+            var _ = health.withFindings(answer, false)
                     .thenApply(full -> check(full).orElse(quick).reasons())
                     .exceptionally(e -> List.of(HostRules.incomplete(access.self(), Failures.why(e))))
                     .thenAccept(full -> findings.put(

@@ -41,7 +41,7 @@ final class CopySearch {
         }
         List<AutoService> syncs = set().original().services().stream()
                 .filter(service -> service.kind() == AutoService.Kind.SYNC)
-                .sorted(Comparator.comparing(service -> service.path().length()))
+                .sorted(Comparator.comparingInt(service -> service.path().length()))
                 .toList();
         for (AutoService service : syncs) {
             if (!set().covers(service.volume(), service.path())) {
@@ -63,7 +63,7 @@ final class CopySearch {
         set().losses().forEach(this::incomplete);
         findings.addAll(set().omissions());
         // Sort by path length, so that a parent directory is restored before its subdirectories.
-        chosen.sort(Comparator.comparing(copy -> copy.manifest().directory().length()));
+        chosen.sort(Comparator.comparingInt(copy -> copy.manifest().directory().length()));
         return new Source(set().restorable(), List.copyOf(chosen), List.copyOf(findings));
     }
 

@@ -281,7 +281,7 @@ public final class Preflight {
             if (!ReasonCode.MIRROR_BEHIND.isIn(found)) {
                 found.add(outdated.get());
             }
-            return found;
+            return List.copyOf(found);
         }
         Set<String> agreeing = liveness.selfAnd(beat -> liveness.canVote(beat.from())
                 && beat.replicas()
