@@ -10,6 +10,17 @@ const NO_OUTAGE = ['ERRORS', 'UNKNOWN', 'OTHER'];
 
 /** Returns {tone, headline, detail, next}, where next is {purpose, on, command} or absent. */
 export function adviceFor(group, cluster) {
+  const byState = adviceByState(group, cluster);
+  if (!['ok', 'info', 'neutral'].includes(byState.tone)) return byState;
+  const others = cluster.groups.filter(other => other !== group);
+  // The agent lists the most urgent alert first.
+  const alert = cluster.observed?.alerts.find(({ clearing, subject }) => !clearing && !others.some(({ name }) => subject.split('/')[0] === name));
+  if (!alert) return byState;
+  return advice(alert.severity.toLowerCase(), `${byState.headline}, but ${alert.summary}`, alert.detail,
+    next('For the next step', alert.appliance, alert.command));
+}
+
+function adviceByState(group, cluster) {
   const { name, active } = group;
   const { self } = cluster;
   if (group.state === 'NEEDS_ATTENTION') {

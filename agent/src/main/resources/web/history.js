@@ -19,7 +19,7 @@ export function historyPage(cluster) {
     render: rows => h('ul.rows', {}, rows.map(operation => h('li', { key: operation.key }, h('details.operation', {},
       h('summary', {},
         h('div', {}, h('strong', {}, [titleOf(operation), operation.group].filter(Boolean).join(' of ')), note(operation.reason)),
-        muted(`${operation.member} · ${utc(operation.started)}`),
+        muted(`${operation.id.startsWith('command-') ? operation.operator : operation.member} · ${utc(operation.started)}`),
         h('div.outcome', {}, muted(durationOf(operation, now)), badge(outcomeOf(operation)))),
       timeline(operation))))),
   })));

@@ -61,10 +61,10 @@ function alertsCard({ observed, problem, now }) {
   return card('Alerts', alerts.length > 0 && muted(`${alerts.length} active`), alerts.length === 0
     ? empty(icon('ok'), 'No active alerts')
     : h('ul.rows.alerts', { tabindex: 0, 'aria-label': 'Active alerts' }, alerts.map(alert => h('li', { key: `${alert.kind} ${alert.subject}` },
-      h('div.spread', {}, badge({ tone: alert.severity.toLowerCase(), label: words(alert.severity) }), note(ago(alert.since, now))),
+      h('div.spread', {}, badge({ tone: alert.severity.toLowerCase(), label: words(alert.severity) }), note(`${alert.appliance} · ${alert.clearing ? 'clearing' : ago(alert.since, now)}`)),
       h('strong', {}, alert.summary),
       note(alert.detail),
-      alert.command && h('div.remedy', {}, command(alert.command))))));
+      alert.command && h('div.remedy', {}, command(alert.command, alert.appliance))))));
 }
 
 function groupSection(group, cluster) {

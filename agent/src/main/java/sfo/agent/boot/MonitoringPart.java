@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.cli.ReadOnlyCommands;
@@ -13,6 +14,7 @@ import sfo.agent.join.Renewals;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.monitor.ActionLog;
 import sfo.agent.monitor.ClusterView;
+import sfo.agent.monitor.CommandLog;
 import sfo.agent.monitor.Monitor;
 import sfo.agent.monitor.SettingsSync;
 import sfo.agent.operations.MonitoringOperations;
@@ -34,6 +36,7 @@ final class MonitoringPart implements Part {
     private final Monitor monitor;
     private final SettingsSync sync;
     private final ActionLog actionLog;
+    private final CommandLog commands;
     private final Function<AgentContext, Supplier<Operations>> operations;
     private Optional<WebServer> server = Optional.empty();
     private Optional<RemoteDashboard> remote = Optional.empty();
@@ -43,10 +46,12 @@ final class MonitoringPart implements Part {
             Monitor monitor,
             SettingsSync sync,
             ActionLog actionLog,
+            CommandLog commands,
             Function<AgentContext, Supplier<Operations>> operations) {
         this.monitor = monitor;
         this.sync = sync;
         this.actionLog = actionLog;
+        this.commands = commands;
         this.operations = operations;
     }
 
@@ -55,6 +60,7 @@ final class MonitoringPart implements Part {
         Supplier<Operations> source = operations.apply(agent);
         Supplier<MonitoringOperations> observed = () -> source.get().monitoring();
         monitor.use(SharedSettings.NONE, observed);
+        monitor.follow(agent.helloClient());
         Actions actions = new Actions(source, actionLog);
         ClusterView view = new ClusterView(() -> source.get().reports());
         cluster = Optional.of(view);
@@ -93,7 +99,8 @@ final class MonitoringPart implements Part {
 
     @Override
     public List<PeerEndpoint<?>> endpoints() {
-        return sync.endpoints();
+        return Stream.concat(sync.endpoints().stream(), Stream.of(monitor.endpoint()))
+                .toList();
     }
 
     /**
@@ -125,5 +132,6 @@ final class MonitoringPart implements Part {
         server.ifPresent(WebServer::close);
         cluster.ifPresent(ClusterView::close);
         monitor.close();
+        commands.close();
     }
 }

@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 import sfo.agent.control.ControlPart;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.monitor.ActionLog;
+import sfo.agent.monitor.CommandLog;
 import sfo.agent.monitor.Monitor;
 import sfo.agent.monitor.SettingsSync;
 import sfo.agent.operations.Operations;
@@ -31,14 +32,15 @@ final class Parts {
         Host host = host(settings);
         GroupsPart groups = new GroupsPart(host);
         JoinPart join = new JoinPart();
-        Monitor monitor = new Monitor(settings);
+        CommandLog commands = new CommandLog(settings.data());
+        Monitor monitor = new Monitor(settings, commands);
         SettingsSync sync = new SettingsSync(settings.data());
         ActionLog actions = new ActionLog(settings.data());
         // All parts share one Operations instance, because it tracks the operations in progress.
         Map<AgentContext, Operations> shared = new HashMap<>();
         Function<AgentContext, Supplier<Operations>> operations = agent -> {
             Operations local = shared.computeIfAbsent(
-                    agent, own -> LocalOperations.of(own, groups, join.service(), monitor, sync, actions));
+                    agent, own -> LocalOperations.of(own, groups, join.service(), monitor, sync, actions, commands));
             return () -> {
                 groups.registry();
                 return local;
@@ -49,7 +51,7 @@ final class Parts {
                 join,
                 new ControlPart(operations),
                 new LogLimitPart(host),
-                new MonitoringPart(monitor, sync, actions, operations),
+                new MonitoringPart(monitor, sync, actions, commands, operations),
                 new ShutdownHandover(host, operations));
     }
 

@@ -74,7 +74,7 @@ public final class CommandForwarder {
                 .map(appliance -> new CommandForwarder(arguments, session, appliance))
                 .filter(CommandForwarder::register)
                 .map(CommandForwarder::relay)
-                .orElseGet(() -> CommandRunner.run(arguments, session));
+                .orElseGet(() -> RecordedCommand.run(arguments, session));
     }
 
     /** Whether the command comes from the dashboard, which has neither files nor a terminal. */

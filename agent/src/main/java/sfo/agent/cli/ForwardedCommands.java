@@ -87,7 +87,7 @@ public final class ForwardedCommands {
                             Answer.of(ExitCode.REFUSED, "Refused: " + refusal.get() + ". No changes were made."),
                             start.arguments(),
                             session)
-                    : CommandRunner.run(start.arguments(), session);
+                    : RecordedCommand.run(start.arguments(), session);
         } catch (Console.Gone e) {
             LOG.info("A command that {} forwarded has ended early: {}", caller, e.getMessage());
         } catch (RuntimeException e) {

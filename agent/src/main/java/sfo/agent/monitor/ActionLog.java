@@ -53,7 +53,8 @@ public final class ActionLog {
                     Claim.NONE,
                     state,
                     operator,
-                    reason.isEmpty() ? command : reason + " (" + command + ")",
+                    (reason.isEmpty() ? command : reason + " (" + command + ")")
+                            + (state.equals("DONE") || text.isEmpty() ? "" : ": " + text),
                     started,
                     ended,
                     List.of(),
@@ -146,7 +147,8 @@ public final class ActionLog {
     /** Returns the actions as entries of {@code sfo history}. */
     public List<Views.SagaView> history(Optional<String> group) {
         return entries.stream()
-                .filter(entry -> group.map(entry.group()::equals).orElse(true))
+                .filter(entry -> entry.group().isEmpty()
+                        || group.map(entry.group()::equals).orElse(true))
                 .map(Entry::view)
                 .toList();
     }

@@ -24,17 +24,20 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.membership.HelloClient;
+import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.MonitoringOperations;
-import sfo.agent.rules.alert.ActiveAlert;
 import sfo.agent.rules.alert.Alert;
 import sfo.agent.rules.alert.AlertRules;
 import sfo.agent.rules.alert.AlertTracker;
+import sfo.agent.rules.alert.ClusterFindings;
 import sfo.agent.rules.alert.Notice;
 import sfo.agent.rules.alert.Observation;
 import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Exec;
+import sfo.protocol.peer.Finding;
 import sfo.protocol.peer.SharedSettings;
 
 /**
@@ -50,6 +53,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     private final Settings settings;
     private final AlertRules rules;
     private final AlertFile file;
+    private final NewsExchange peers;
     private final Exec exec = new Exec();
     private final Map<Channel, Outbox> outboxes = new ConcurrentHashMap<>();
     private volatile List<Channel> channels = List.of();
@@ -72,12 +76,24 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     private Object fingerprint = "";
     private List<Alert> conditions = List.of();
 
-    public Monitor(Settings settings) {
+    public Monitor(Settings settings, CommandLog commands) {
         Monitoring monitoring = settings.monitoring();
         this.settings = settings;
         this.rules = new AlertRules(
                 monitoring.volumeFullPercent(), settings.backups().every());
         this.file = new AlertFile(settings.data().resolve("alerts.json"));
+        this.peers = new NewsExchange(settings, commands);
+    }
+
+    /** Where the other members ask for this appliance's alerts and commands. */
+    public PeerEndpoint<?> endpoint() {
+        return peers.endpoint(() -> tracker.findings(settings.appliance()));
+    }
+
+    /** Begins to collect the other members' alerts and commands. */
+    public void follow(HelloClient client) {
+        long millis = NewsExchange.INTERVAL.toMillis();
+        var _ = clock.scheduleWithFixedDelay(() -> peers.ask(client), millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -211,8 +227,9 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     }
 
     @Override
-    public Optional<List<ActiveAlert>> active() {
-        return on ? Optional.of(tracker.active()) : Optional.empty();
+    public Optional<List<Finding>> findings() {
+        List<Finding> all = ClusterFindings.of(tracker.findings(settings.appliance()), peers.findings());
+        return on || !all.isEmpty() ? Optional.of(all) : Optional.empty();
     }
 
     /** Channels to one host have the same name, so only the worst of them is listed. */

@@ -37,4 +37,7 @@ public interface FailoverOperations {
 
     /** The body is a {@link Views.CheckpointView}. */
     CompletionStage<Answer> checkpoint(String group);
+
+    /** Records a command that has ended. */
+    void addToHistory(Views.SagaView command);
 }

@@ -9,6 +9,7 @@ import java.util.Locale;
  */
 enum Metric {
     OBSERVATION_TIMESTAMP_SECONDS("When the agent last determined the state that these metrics describe"),
+    ALERT_ACTIVE("1 for each active alert of any member, and 0 while it clears", "kind", "subject", "severity"),
     ALERT_CHANNEL_UP(
             "1 if the last alert or heartbeat that this appliance sent to the channel was accepted", "channel"),
     MEMBER_UP("1 if the member is in the cluster and sends heartbeats", "member"),

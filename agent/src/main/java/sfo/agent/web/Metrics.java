@@ -23,6 +23,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.Finding;
 
 /** Renders an observation in the Prometheus text format. An unknown value has no series; it is never reported as 0. */
 final class Metrics {
@@ -40,8 +41,14 @@ final class Metrics {
         this.samples = new Samples(seen.status().appliance(), seen.status().version());
     }
 
-    static byte[] render(Observation seen, List<Delivery> deliveries) {
+    static byte[] render(Observation seen, List<Finding> findings, List<Delivery> deliveries) {
         Samples samples = new Metrics(seen).collect();
+        findings.forEach(finding -> samples.flag(
+                Metric.ALERT_ACTIVE,
+                !finding.clearing(),
+                finding.kind(),
+                finding.subject(),
+                finding.severity().toLowerCase(Locale.ROOT)));
         deliveries.forEach(
                 last -> samples.flag(Metric.ALERT_CHANNEL_UP, last.error().isEmpty(), last.channel()));
         return samples.text();

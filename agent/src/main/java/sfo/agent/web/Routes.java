@@ -18,10 +18,10 @@ import java.util.regex.Pattern;
 import sfo.agent.monitor.ClusterView;
 import sfo.agent.operations.Operations;
 import sfo.agent.rules.access.Reach;
-import sfo.agent.rules.alert.ActiveAlert;
 import sfo.agent.rules.alert.Observation;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
+import sfo.protocol.peer.Finding;
 import sfo.protocol.peer.RemoteCommand;
 
 /**
@@ -75,7 +75,7 @@ public record Routes(
             Map.entry("alerts 0", "alert list"));
 
     private record Overview(
-            @com.fasterxml.jackson.annotation.JsonUnwrapped Observation observation, List<ActiveAlert> alerts) {}
+            @com.fasterxml.jackson.annotation.JsonUnwrapped Observation observation, List<Finding> alerts) {}
 
     /** @param warnings why the list may be incomplete */
     private record Snapshots(@JsonRawValue String snapshots, List<String> warnings) {}
@@ -88,18 +88,21 @@ public record Routes(
                 observed(seen -> new Response(
                         200,
                         "text/plain; version=0.0.4; charset=utf-8",
-                        Metrics.render(seen, operations.get().alerts().deliveries())));
+                        Metrics.render(
+                                seen, findings(), operations.get().alerts().deliveries())));
             case API + "actions" -> actions.state();
             case API + "cluster" -> Response.json(cluster.summary());
             case API + "cluster/lists" -> Response.json(cluster.lists());
-            case API + "overview" ->
-                observed(seen -> Response.json(
-                        new Overview(seen, operations.get().alerts().active().orElse(List.of()))));
+            case API + "overview" -> observed(seen -> Response.json(new Overview(seen, findings())));
             default ->
                 path.startsWith(API)
                         ? command(List.of(path.substring(API.length()).split("/", -1)))
                         : file(path);
         };
+    }
+
+    private List<Finding> findings() {
+        return operations.get().alerts().findings().orElse(List.of());
     }
 
     private Response observed(Function<Observation, Response> answer) {

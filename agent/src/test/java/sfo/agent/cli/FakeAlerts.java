@@ -7,14 +7,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import sfo.agent.operations.AlertOperations;
-import sfo.agent.rules.alert.ActiveAlert;
-import sfo.agent.rules.alert.AlertRules;
+import sfo.protocol.peer.Finding;
 
 /** One active alert, and one channel that works. */
 final class FakeAlerts implements AlertOperations {
     @Override
-    public Optional<List<ActiveAlert>> active() {
-        return Optional.of(List.of(new ActiveAlert(AlertRules.monitoringFailed("b", "timeout"), Instant.EPOCH)));
+    public Optional<List<Finding>> findings() {
+        return Optional.of(List.of(new Finding(
+                "MONITORING_FAILED",
+                "b",
+                "CRITICAL",
+                "the agent cannot determine its own state",
+                "timeout",
+                "sfo status",
+                Instant.EPOCH,
+                "b",
+                true)));
     }
 
     @Override

@@ -43,6 +43,7 @@ import sfo.agent.operations.UserOperations;
 import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.operations.VolumeOperations;
+import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
@@ -590,7 +591,29 @@ public final class FakeOperations
 
     @Override
     public MonitoringOperations monitoring() {
-        throw new UnsupportedOperationException("no command observes");
+        return new MonitoringOperations() {
+            @Override
+            public CompletionStage<Object> fingerprint() {
+                throw new UnsupportedOperationException("no command observes");
+            }
+
+            @Override
+            public CompletionStage<Observation> observe() {
+                throw new UnsupportedOperationException("no command observes");
+            }
+
+            @Override
+            public CompletionStage<List<Observation.VolumeUsage>> usage() {
+                return CompletableFuture.completedFuture(List.of());
+            }
+        };
+    }
+
+    final List<Views.SagaView> recorded = new CopyOnWriteArrayList<>();
+
+    @Override
+    public void addToHistory(Views.SagaView command) {
+        recorded.add(command);
     }
 
     @Override

@@ -31,6 +31,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.ServiceRun;
+import sfo.protocol.peer.Finding;
 
 /** The metrics of the active appliance a, whose standby b has just stopped sending heartbeats. */
 class MetricsTest {
@@ -138,7 +139,13 @@ class MetricsTest {
                 List.of(operations),
                 Instant.ofEpochSecond(2000),
                 Instant.ofEpochSecond(3000));
-        return new String(Metrics.render(seen, List.of(new Delivery("webhook chat.test", ""))), UTF_8);
+        return new String(
+                Metrics.render(
+                        seen,
+                        List.of(new Finding(
+                                "VOLUME_FULL", "g1/tank", "WARNING", "", "", "", Instant.EPOCH, "a", false)),
+                        List.of(new Delivery("webhook chat.test", ""))),
+                UTF_8);
     }
 
     /** The samples in the text, without quotes and without the {@code appliance} label. */

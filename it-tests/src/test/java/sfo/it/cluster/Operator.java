@@ -3,6 +3,7 @@ package sfo.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -183,9 +184,15 @@ public final class Operator {
         return await("the claim is " + claim, status -> status.claim().equals(claim));
     }
 
-    /** The group's sagas, newest first. */
+    /** The group's operations, newest first, without the rows of typed commands. */
     public JsonNode history() {
-        return must("history", node.groupName()).json();
+        return JsonNodeFactory.instance
+                .arrayNode()
+                .addAll(must("history", node.groupName())
+                        .json()
+                        .valueStream()
+                        .filter(row -> !row.path("id").asText().startsWith("command-"))
+                        .toList());
     }
     /** The steps of a failover to this appliance. */
     public List<JsonNode> plan() {

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Wait;
 import sfo.it.harness.WebhookReceiver;
@@ -56,6 +57,29 @@ class AlertsIT extends Scenario {
         b.sfo.whenReady("undo demo");
         receiver.await(alert("EVENT", "undo of group demo ended on this appliance"));
         assertThat(receiver.alerts).map(alert -> alert.path("title").asText()).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void theStandbyShowsWhatOnlyTheActiveApplianceKnows() {
+        create(localServers().tools("curl"));
+        cluster.nodes().forEach(node -> node.addSettings("sfo.http.listen = \"127.0.0.1:7802\""));
+        cluster.serve();
+        a.sh("cd " + Cluster.TANK
+                + "; fallocate -l $(($(df -B1K --output=avail . | tail -n 1) - 300))K film; sync -f .");
+
+        Wait.until("the standby has the alert", () -> b.sfo.text("status"), text -> text.contains("% full"));
+        assertThat(a.sfo.text("status")).contains("critical: volume demo/tank is 99% full");
+        assertThat(b.sfo.text("alert list")).contains("on a, run: sfo cdp show demo/tank");
+        assertThat(a.sfo.text("cdp show demo/tank")).containsPattern("99% used, \\S+ free");
+        String curl = "curl -sSf --noproxy '*' http://127.0.0.1:7802";
+        assertThat(b.sh(curl + "/metrics")).containsPattern("sfo_alert_active\\{.*VOLUME_FULL.*demo/tank.*} 1");
+        assertThat(b.sh(curl + "/api/v1/overview")).contains("99% full");
+
+        a.cutPower();
+        Wait.until(
+                "the silent member's alerts are dropped",
+                () -> b.sfo.text("status"),
+                text -> text.contains("a is down") && !text.contains("% full"));
     }
 
     @Test

@@ -100,6 +100,11 @@ class DashboardIT extends Scenario {
                         nextCommandAfter(
                                 "reported.overview.down = []; check.reasons.push({ code: 'RESOURCE-OFFLINE', weight: 'WARNS' })"))
                 .isEqualTo("sfo check demo");
+        assertThat(nextCommandAfter("""
+                reported.overview.down = [];
+                reported.overview.alerts = [{ subject: 'demo/tank', severity: 'CRITICAL', appliance: 'a', command: 'sfo cdp show' }]"""))
+                .as("the active appliance has an alert")
+                .isEqualTo("sfo cdp show");
         assertThat(nextCommandAfter("group.mirrors[0].sync = 'OUTDATED'"))
                 .as("the check is older than the status")
                 .isEqualTo("sfo check demo");

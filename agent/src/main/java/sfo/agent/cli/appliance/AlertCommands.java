@@ -8,28 +8,27 @@ import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.AlertOperations;
-import sfo.agent.rules.alert.ActiveAlert;
-import sfo.agent.rules.alert.Alert;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.peer.Finding;
 
 @Command(
         name = "alert",
-        description = "Set the alert channels, test them, and list this appliance's alerts.",
+        description = "Set the alert channels, test them, and list the active alerts.",
         subcommands = {AlertSet.class, AlertCommands.ListAlerts.class, AlertCommands.TestAlerts.class})
 final class AlertCommands extends CommandGroup {
     private static final String SET_UP = "To add a channel, see: sfo alert set -h";
 
     @Command(
             name = "list",
-            description = "List the alerts that are active on this appliance.",
+            description = "List the active alerts of all members.",
             footer = {"", "Example: sfo alert list"})
     static final class ListAlerts extends Look {
         @Override
         protected Answer run() {
             return operations()
                     .alerts()
-                    .active()
+                    .findings()
                     .map(active -> Answer.done(active.isEmpty() ? "No alert is active." : "", active))
                     .orElseGet(() -> Answer.refused("Monitoring is off. " + SET_UP, List.of()));
         }
@@ -38,13 +37,12 @@ final class AlertCommands extends CommandGroup {
         protected String render(Object body) {
             Table table = new Table("");
             for (Object one : (List<?>) body) {
-                ActiveAlert active = (ActiveAlert) one;
-                Alert alert = active.alert();
+                Finding finding = (Finding) one;
+                String age = "for " + Render.age(finding.since(), session().now());
                 table.row(
-                        alert.severity().name(),
-                        alert.summary() + " (for "
-                                + Render.age(active.since(), session().now()) + ")\n" + alert.detail() + "\nrun: "
-                                + alert.command());
+                        finding.severity(),
+                        finding.summary() + " (" + (finding.clearing() ? "clearing" : age) + ")\n" + finding.detail()
+                                + "\non " + finding.appliance() + ", run: " + finding.command());
             }
             return ((List<?>) body).isEmpty()
                     ? ""

@@ -53,7 +53,12 @@ public abstract class Look extends Subcommand {
     }
 
     protected final String page(Views.StatusView status) {
-        return new StatusPage(status, backups(), verbose, session().now())
+        return new StatusPage(
+                        status,
+                        backups(),
+                        operations().alerts().findings().orElse(List.of()),
+                        verbose,
+                        session().now())
                 .text(session().console.width());
     }
 

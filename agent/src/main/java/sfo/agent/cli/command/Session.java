@@ -15,6 +15,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import picocli.CommandLine;
 import sfo.agent.operations.Operations;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -51,6 +52,7 @@ public final class Session {
     private final String user;
     private final Clock clock;
     private Optional<Answer> answer = Optional.empty();
+    private Optional<CommandLine.ParseResult> command = Optional.empty();
 
     public Session(Console console, Supplier<Operations> supplier, int uid, String user, Clock clock) {
         this.console = console;
@@ -68,6 +70,15 @@ public final class Session {
     /** The result of the command; empty if it has ended with an exception. */
     public Optional<Answer> answer() {
         return answer;
+    }
+
+    /** The innermost subcommand with its arguments; empty if none was started. */
+    public Optional<CommandLine.ParseResult> command() {
+        return command;
+    }
+
+    void started(CommandLine.ParseResult parsed) {
+        command = Optional.of(parsed);
     }
 
     void answered(Answer result) {

@@ -1,11 +1,14 @@
 package sfo.agent.cli.command;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 import sfo.agent.cli.render.Render;
 import sfo.agent.operations.Operations;
 import sfo.protocol.control.Answer;
@@ -43,6 +46,10 @@ public abstract class Subcommand implements Callable<Integer> {
     @Nullable
     public Session session;
 
+    @Spec
+    @Nullable
+    CommandSpec own;
+
     /** Runs the command and returns its outcome. */
     protected abstract Answer run();
 
@@ -53,6 +60,7 @@ public abstract class Subcommand implements Callable<Integer> {
 
     @Override
     public final Integer call() {
+        session().started(Objects.requireNonNull(own).commandLine().getParseResult());
         Answer answer = run();
         session().answered(answer);
         if (json) {

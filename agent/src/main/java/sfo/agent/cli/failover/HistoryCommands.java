@@ -18,7 +18,7 @@ final class HistoryCommands {
     @Command(
             name = "history",
             description =
-                    "List past operations, newest first, with user, reason and outcome. -v adds steps and evidence.",
+                    "List past operations and changes, newest first, with user, reason and outcome. -v adds steps and evidence.",
             footer = {"", "Examples:", "  sfo history", "  sfo history g1 -v"})
     static final class History extends Look {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")

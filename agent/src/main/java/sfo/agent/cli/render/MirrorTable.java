@@ -3,7 +3,9 @@ package sfo.agent.cli.render;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import sfo.agent.rules.alert.Observation;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.MirrorState;
@@ -18,8 +20,15 @@ public final class MirrorTable {
     private static final Pattern EXPORT = Pattern.compile(
             "((mirroring|last mirrored) to )?(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
 
-    /** A volume with the known states of its replicas. */
-    public record Row(String group, Volume volume, List<MirrorState> states) {
+    /** @param totalBytes the used space plus the space that clients can still use */
+    public record Usage(long usedBytes, long totalBytes) {}
+
+    /**
+     * A volume with the known states of its replicas.
+     *
+     * @param usage known only on the appliance that serves the volume
+     */
+    public record Row(String group, Volume volume, List<MirrorState> states, Optional<Usage> usage) {
         public String name() {
             return group + "/" + volume.name();
         }
@@ -31,7 +40,7 @@ public final class MirrorTable {
 
     private MirrorTable() {}
 
-    public static List<Row> rows(List<Views.GroupView> groups) {
+    public static List<Row> rows(List<Views.GroupView> groups, List<Observation.VolumeUsage> usage) {
         return groups.stream()
                 .flatMap(g -> g.definition().volumes().stream()
                         .map(v -> new Row(
@@ -39,7 +48,13 @@ public final class MirrorTable {
                                 v,
                                 g.mirrors().stream()
                                         .filter(m -> m.volume().equals(v.name()))
-                                        .toList())))
+                                        .toList(),
+                                usage.stream()
+                                        .filter(u ->
+                                                u.group().equals(g.definition().name())
+                                                        && u.volume().equals(v.name()))
+                                        .findFirst()
+                                        .map(u -> new Usage(u.usedBytes(), u.totalBytes())))))
                 .toList();
     }
 
@@ -57,13 +72,14 @@ public final class MirrorTable {
                     lower(volume.fileSystem()),
                     volume.mode() == Volume.Mode.SYNCHRONOUS ? "sync" : "async",
                     lower(volume.onLinkLoss()),
-                    row.states().isEmpty()
-                            ? "unknown"
-                            : String.join(
-                                    "\n",
-                                    row.states().stream()
-                                            .map(s -> state(s, verbose, now))
-                                            .toList()));
+                    (row.states().isEmpty()
+                                    ? "unknown"
+                                    : String.join(
+                                            "\n",
+                                            row.states().stream()
+                                                    .map(s -> state(s, verbose, now))
+                                                    .toList()))
+                            + row.usage().map(usage -> "\n" + usage(usage)).orElse(""));
             // Put the progress bar below the row, because it is too wide for the last column.
             row.states().stream()
                     .flatMap(state -> state.resync().stream())
@@ -72,6 +88,11 @@ public final class MirrorTable {
         }
         String text = table.text(width);
         return verbose ? text + backings(rows, width) : text;
+    }
+
+    private static String usage(Usage usage) {
+        return (long) (100.0 * usage.usedBytes() / Math.max(1, usage.totalBytes())) + "% used, "
+                + size(usage.totalBytes() - usage.usedBytes()) + " free";
     }
 
     private static String backings(List<?> rows, int width) {

@@ -19,14 +19,20 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.Finding;
 
 /**
  * The text of {@code sfo status}. A standby relies on the active appliance's report to say whether clients are served.
  *
  * @param backups all known config backups; empty if the list could not be read in time
+ * @param alerts the active alerts of all members
  */
 public record StatusPage(
-        Views.StatusView status, Optional<List<Views.BackupView>> backups, boolean verbose, Instant now) {
+        Views.StatusView status,
+        Optional<List<Views.BackupView>> backups,
+        List<Finding> alerts,
+        boolean verbose,
+        Instant now) {
     private static final Predicate<Reason> OUTAGES =
             ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE);
     private static final Pattern CLAIM_ID = Pattern.compile("\\b(\\d+-[\\w.-]+)-[0-9a-f]{8}\\b");
@@ -38,10 +44,11 @@ public record StatusPage(
                         + (m.state().equals("up") && isSilent(m.appliance()) ? "not responding" : m.state())
                         + (m.witness() ? " (witness)" : "") + (inMaintenance(m.appliance()) ? " (maintenance)" : ""))
                 .collect(Collectors.joining(", "));
-        StringBuilder text = new StringBuilder(new Table("")
+        Table head = new Table("")
                 .row("Appliance", status.appliance() + " (version " + status.version() + ")")
-                .row("Members", members.isEmpty() ? "unknown" : members)
-                .text(width));
+                .row("Members", members.isEmpty() ? "unknown" : members);
+        alertLines().ifPresent(lines -> head.row("Alerts", lines));
+        StringBuilder text = new StringBuilder(head.text(width));
         if (status.groups().isEmpty()) {
             text.append('\n').append(new Table("").row(noGroup()).text(width));
         }
@@ -50,6 +57,18 @@ public record StatusPage(
             text.append('\n').append(Tables.members(status.members(), true, now, width));
         }
         return text.toString();
+    }
+
+    private Optional<String> alertLines() {
+        List<String> lines = alerts.stream()
+                .filter(alert -> !alert.clearing())
+                .map(alert -> alert.severity().toLowerCase(Locale.ROOT) + ": " + alert.summary() + "\n")
+                .toList();
+        String more = lines.size() > NAMES_SHOWN ? "for " + (lines.size() - NAMES_SHOWN) + " more" : "for details";
+        return lines.isEmpty()
+                ? Optional.empty()
+                : Optional.of(lines.stream().limit(NAMES_SHOWN).collect(Collectors.joining()) + more
+                        + ", run: sfo alert list");
     }
 
     /** A group's heartbeats notice a silence before the cluster's membership does. */

@@ -96,7 +96,7 @@ public final class CdpCommands extends CommandGroup {
 
     @Command(
             name = "show",
-            description = "Show volumes, their replication state, and how long a replica has been out of date.",
+            description = "Show volumes, their replication state and, on the active appliance, their used space.",
             footer = {"", "Examples:", "  sfo cdp show", "  sfo cdp show tank"})
     static final class Show extends Look {
         @Parameters(
@@ -108,7 +108,8 @@ public final class CdpCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            List<MirrorTable.Row> all = MirrorTable.rows(groups());
+            List<MirrorTable.Row> all = MirrorTable.rows(
+                    groups(), session().await(operations().monitoring().usage()));
             boolean isGroup = name != null
                     && all.stream().noneMatch(row -> row.volume().name().equals(name))
                     && definition(name).isPresent();

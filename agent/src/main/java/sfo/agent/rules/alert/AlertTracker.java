@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import sfo.protocol.peer.Finding;
 
 /**
  * Turns the current alert conditions into notices. An alert clears only after its condition has been absent for a
@@ -48,6 +49,27 @@ public record AlertTracker(Map<String, Entry> entries) {
                 .sorted(Comparator.comparing((ActiveAlert a) -> a.alert().severity())
                         .thenComparing(a -> a.alert().kind()))
                 .toList();
+    }
+
+    /** The active alerts, as this appliance reports them. */
+    public List<Finding> findings(String self) {
+        return entries.values().stream()
+                .flatMap(entry -> entry.raised().map(since -> finding(entry, since, self)).stream())
+                .toList();
+    }
+
+    private static Finding finding(Entry entry, Instant since, String self) {
+        Alert alert = entry.alert();
+        return new Finding(
+                alert.kind().name(),
+                alert.subject(),
+                alert.severity().name(),
+                alert.summary(),
+                alert.detail(),
+                alert.command(),
+                since,
+                self,
+                !entry.holds());
     }
 
     public Result on(List<Alert> conditions, long now, Instant wall) {

@@ -287,7 +287,7 @@ class RenderTest {
                         OperationTables.plan(plan, true, false, 80),
                         OperationTables.history(List.of(saga), false, 80),
                         Render.groupFully(view, NOW, 80),
-                        MirrorTable.text(MirrorTable.rows(List.of(view)), true, NOW, 80),
+                        MirrorTable.text(MirrorTable.rows(List.of(view), List.of()), true, NOW, 80),
                         Tables.members(List.of(member), true, NOW, 80),
                         Tables.backups(
                                 List.of(new Views.BackupView(name, 1, NOW, "3f9a0c12d4e5", 1, name, false, "damaged")),

@@ -42,7 +42,7 @@ class ResyncBarTest {
 
     private static String status(Views.GroupView group) {
         Views.StatusView status = new Views.StatusView("a", "0.1.0", "boot", List.of(), List.of(group));
-        return new StatusPage(status, Optional.empty(), false, NOW).text(80);
+        return new StatusPage(status, Optional.empty(), List.of(), false, NOW).text(80);
     }
 
     @Test
@@ -61,7 +61,7 @@ class ResyncBarTest {
         for (String text : List.of(
                 status(group),
                 Render.groupFully(group, NOW, 80),
-                MirrorTable.text(MirrorTable.rows(List.of(group)), false, NOW, 80))) {
+                MirrorTable.text(MirrorTable.rows(List.of(group), List.of()), false, NOW, 80))) {
             assertThat(text).contains("[###################-] 98%, 170M/s, 22h 16m left\n", "comparing");
             assertThat(text.lines()).allMatch(line -> line.length() <= 80);
         }

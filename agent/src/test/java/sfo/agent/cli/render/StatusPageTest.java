@@ -54,7 +54,7 @@ class StatusPageTest {
     }
 
     private static String text(Views.StatusView status) {
-        return new StatusPage(status, BACKUPS, false, NOW).text(80);
+        return new StatusPage(status, BACKUPS, List.of(), false, NOW).text(80);
     }
 
     @Test
@@ -79,7 +79,8 @@ class StatusPageTest {
     void internalsAppearOnlyWhenVerbose() {
         Views.StatusView status = status("b", Sync.LOST, "claim " + CLAIM.tag() + " is unconfirmed");
         assertThat(text(status)).doesNotContain("32e864eb", "ea947015", "akka://");
-        assertThat(new StatusPage(status, BACKUPS, true, NOW).text(80)).contains(EXPORT, CLAIM.tag(), "akka://");
+        assertThat(new StatusPage(status, BACKUPS, List.of(), true, NOW).text(80))
+                .contains(EXPORT, CLAIM.tag(), "akka://");
     }
 
     @ParameterizedTest
@@ -106,10 +107,11 @@ class StatusPageTest {
     @Test
     void aMissingBackupIsDistinguishedFromAnUnknownOne() {
         Views.StatusView status = status("b", Sync.REPLICATING, "");
-        assertThat(new StatusPage(status, Optional.of(List.of(FakeOperations.backup(16))), false, NOW).text(80))
+        assertThat(new StatusPage(status, Optional.of(List.of(FakeOperations.backup(16))), List.of(), false, NOW)
+                        .text(80))
                 .containsPattern("Failover +not ready")
                 .contains("no valid backup");
-        assertThat(new StatusPage(status, Optional.empty(), false, NOW).text(80))
+        assertThat(new StatusPage(status, Optional.empty(), List.of(), false, NOW).text(80))
                 .containsPattern("Failover +unknown")
                 .containsPattern("Config backup +unknown");
     }

@@ -157,6 +157,14 @@ public final class LocalMonitoring implements MonitoringOperations {
         });
     }
 
+    @Override
+    public CompletionStage<List<Observation.VolumeUsage>> usage() {
+        return access.snapshots()
+                .thenCompose(groups -> all(groups.stream()
+                        .filter(known -> !known.state().destroyed())
+                        .flatMap(this::usage)));
+    }
+
     static <T> CompletableFuture<List<T>> all(Stream<CompletableFuture<Optional<T>>> stages) {
         List<CompletableFuture<Optional<T>>> list = stages.toList();
         return CompletableFuture.allOf(list.toArray(CompletableFuture[]::new))

@@ -15,6 +15,7 @@ import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.journal.Journal;
 import sfo.agent.monitor.ActionLog;
+import sfo.agent.monitor.CommandLog;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
@@ -48,6 +49,7 @@ public final class LocalFailovers implements FailoverOperations {
     private final HealthChecks health;
     private final Discovery discovery;
     private final ActionLog actions;
+    private final CommandLog commands;
 
     public LocalFailovers(
             AgentContext agent,
@@ -55,8 +57,10 @@ public final class LocalFailovers implements FailoverOperations {
             GroupAccess access,
             HealthChecks health,
             Discovery discovery,
-            ActionLog actions) {
+            ActionLog actions,
+            CommandLog commands) {
         this.actions = actions;
+        this.commands = commands;
         this.agent = agent;
         this.part = part;
         this.access = access;
@@ -166,6 +170,11 @@ public final class LocalFailovers implements FailoverOperations {
     }
 
     @Override
+    public void addToHistory(Views.SagaView command) {
+        commands.add(List.of(command));
+    }
+
+    @Override
     public CompletionStage<Answer> history(Optional<String> group) {
         return access.names()
                 .thenCompose(known -> group.filter(g -> !known.contains(g))
@@ -178,6 +187,10 @@ public final class LocalFailovers implements FailoverOperations {
         return access.snapshots().thenCompose(all -> {
             List<CompletableFuture<List<Views.SagaView>>> sagas = new ArrayList<>();
             sagas.add(CompletableFuture.completedFuture(actions.history(group)));
+            sagas.add(CompletableFuture.completedFuture(commands.rows().stream()
+                    .filter(row -> row.group().isEmpty()
+                            || group.map(row.group()::equals).orElse(true))
+                    .toList()));
             for (GroupViews.Known s : all) {
                 String name = s.state().definition().map(GroupDefinition::name).orElse("");
                 if (group.isEmpty() || group.get().equals(name)) {
