@@ -59,6 +59,9 @@ printf '%s\n' '[Unit]' DefaultDependencies=no Before=sysinit.target '[Service]' 
     "ExecStart=/bin/mount --bind /mnt/$name/block /sys/block" >root/etc/systemd/system/own-disks.service
 ln -sf ../own-disks.service root/etc/systemd/system/sysinit.target.wants/
 
+# systemd-nspawn leaves out what a server has in /sys/fs.
+[ ! -d /sys/fs/btrfs ] || set -- "$@" --bind-ro=/sys/fs/btrfs
+
 mount -t cgroup2 none /sys/fs/cgroup
 mkdir "$cgroup"
 echo $$ >"$cgroup/cgroup.procs"

@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.fs.Mounts;
 
 /**
  * The kernel's interface to one mounted btrfs file system. The layouts are those of linux/btrfs.h.
  *
  * @param subvolume the path of the mounted subvolume within the file system
+ * @param device the device's directory in sysfs, which has the kernel's name for it
  * @param sysfs its directory in /sys/fs/btrfs, which is named after its UUID
  */
 record Btrfs(Path root, Path subvolume, Path device, Path sysfs) {
@@ -47,13 +49,18 @@ record Btrfs(Path root, Path subvolume, Path device, Path sysfs) {
         if (mount.isEmpty() || !mount.get().type().equals("btrfs")) {
             return Optional.empty();
         }
-        Path device = Path.of(mount.get().source());
+        Path source = Path.of(mount.get().source());
         try (Stream<Path> all = Files.list(Path.of("/sys/fs/btrfs"))) {
+            Path device = BlockStat.directory(source)
+                    .orElseThrow(() -> new IOException("sysfs does not list " + source))
+                    .toRealPath();
             Path sysfs = all.filter(one -> Files.exists(one.resolve("devices/" + device.getFileName())))
                     .findFirst()
                     .orElseThrow(() -> new IOException("it does not list " + device));
             return Optional.of(
                     new Btrfs(mount.get().point(), Path.of(mount.get().root()), device, sysfs));
+        } catch (NoSuchFileException e) {
+            throw new HostException(e.getFile() + " does not exist; in a container, mount the host's /sys/fs/btrfs", e);
         } catch (IOException e) {
             throw new HostException("cannot read /sys/fs/btrfs: " + e.getMessage(), e);
         }
