@@ -60,7 +60,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- JSON of configuration backups, journal and control socket (Apache-2.0) -->
+      <!-- JSON of configuration backups, journal and control socket (Apache-2.0). Akka's serializer needs version 2 -->
       <dependency>
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
