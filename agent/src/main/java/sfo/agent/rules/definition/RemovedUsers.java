@@ -125,6 +125,13 @@ public final class RemovedUsers {
                 throw refusal(removed.get(), member + " may still have its Unix account");
             }
             if (findings.isPresent() && asked.uid().isEmpty()) {
+                if (ReasonCode.CHECK_INCOMPLETE.isIn(findings.get())) {
+                    throw new Invalid(
+                            "user",
+                            user.name(),
+                            "a name that is free on every member, but " + member
+                                    + " could not be checked. Repeat the command");
+                }
                 throw new Invalid(
                         "user",
                         user.name(),
