@@ -1,5 +1,6 @@
 package sfo.it.simulate;
 
+import java.util.Collection;
 import java.util.Optional;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Decision;
@@ -157,7 +158,10 @@ final class Contact {
                 decides && paused && !cutOff && !seesRival() && !participant.needsOperator() ? needlessSince : now;
         if (!(watches && targetKnown && cutOff && participant.isOpen())) {
             cutOffSince = now;
-            mirrored = !cutOff && participant.isKnownToMirror() && participant.copy.sync == Sync.REPLICATING;
+            // A mirror whose standby was lost earlier continues alone for that reason, whenever the cut comes.
+            mirrored = known.filter(this::reachesStandby).isPresent()
+                    && participant.isKnownToMirror()
+                    && participant.copy.sync == Sync.REPLICATING;
         }
         if (now - cutOffSince > (mirrored ? WITH_MIRROR : WITHOUT_MIRROR)) {
             throw new World.Violation("pause", participant.name + " is cut off, and still answers its clients");
@@ -176,9 +180,17 @@ final class Contact {
                 || world.network.bothWays(Network.STORAGE, participant.number, node);
     }
 
-    /** The kernel answers even without an agent. */
     private boolean reachesVoter(GroupDefinition group) {
-        return group.voters().stream()
+        return reachesAny(group.voters());
+    }
+
+    private boolean reachesStandby(GroupDefinition group) {
+        return reachesAny(group.replicaHolders());
+    }
+
+    /** The kernel answers even without an agent. */
+    private boolean reachesAny(Collection<String> appliances) {
+        return appliances.stream()
                 .map(world::node)
                 .anyMatch(voter -> voter != participant.node && voter.power && reaches(voter.number));
     }
