@@ -130,4 +130,16 @@ public interface VolumeSnapshots {
 
     /** The restores of a volume; empty unless it is mounted here. */
     List<Views.SagaView> history(String group, String volume) throws HostException;
+
+    /** The snapshot lacks the path, but has one that looks the same. Nothing has been changed. */
+    final class OtherSpelling extends HostException {
+        private static final long serialVersionUID = 1L;
+
+        public final String path;
+
+        public OtherSpelling(String path) {
+            super("the snapshot spells this path " + path);
+            this.path = path;
+        }
+    }
 }

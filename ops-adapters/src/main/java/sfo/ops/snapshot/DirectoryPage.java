@@ -42,7 +42,7 @@ final class DirectoryPage {
                 catalog.require(request.id(), call);
                 catalog.access().mount(catalog.images(), point, request.id(), point, call);
             }
-            return read(new Tree(point.toRealPath()), Path.of(request.path()), request.from(), cancellation);
+            return read(new Tree(point.toRealPath()), Tree.named(request.path()), request.from(), cancellation);
         } catch (DirectoryIteratorException e) {
             throw new IOException(e);
         } finally {
@@ -56,15 +56,16 @@ final class DirectoryPage {
             throw new HostException(
                     "the snapshot has no directory " + Tree.TOP.relativize(path) + "; symbolic links are not followed");
         }
-        NavigableSet<Path> first =
-                new TreeSet<>(Comparator.comparing(Path::toString, ORDER).thenComparing(Comparator.naturalOrder()));
+        NavigableSet<Path> first = new TreeSet<>(
+                Comparator.comparing(DirectoryPage::name, ORDER).thenComparing(Comparator.naturalOrder()));
         long total = 0;
         try (DirectoryStream<Path> children = Files.newDirectoryStream(tree.at(path))) {
             for (Path child : children) {
                 cancellation.check();
                 Path file = child.getFileName();
-                String name = file.toString();
-                if (name.equals(".sfo") || (path.equals(Tree.TOP) && SnapshotRestore.INTERNAL.contains(name))) {
+                String name = name(file);
+                if ((name.equals(".sfo") && Files.isDirectory(child, LinkOption.NOFOLLOW_LINKS))
+                        || (path.equals(Tree.TOP) && SnapshotRestore.INTERNAL.contains(name))) {
                     continue;
                 }
                 total++;
@@ -78,7 +79,13 @@ final class DirectoryPage {
             entries.add(entry(tree.at(path).resolve(file)));
         }
         return new SnapshotDirectory(
-                entries, total, first.stream().skip(SIZE).findFirst().map(Path::toString));
+                entries, total, first.stream().skip(SIZE).findFirst().map(DirectoryPage::name));
+    }
+
+    /** Nearly every name is its own text, and converting each one would slow down a large directory. */
+    private static String name(Path file) {
+        String plain = file.toString();
+        return plain.contains("\\") || plain.contains("\uFFFD") ? Tree.text(file) : plain;
     }
 
     private static SnapshotDirectory.Entry entry(Path file) throws IOException {
@@ -86,7 +93,7 @@ final class DirectoryPage {
         String type =
                 found.isDirectory() ? "directory" : found.isRegularFile() ? "file" : found.isOther() ? "other" : "link";
         return new SnapshotDirectory.Entry(
-                file.getFileName().toString(),
+                name(file.getFileName()),
                 type,
                 found.size(),
                 found.lastModifiedTime().toInstant());

@@ -117,7 +117,7 @@ record RestoreSaga(
                 RestoreState next = step(state, state.equals(from));
                 if (state.stage() == RestoreState.Stage.SAVE
                         && !new Tree(catalog.root())
-                                .find(Path.of(state.request().to()))
+                                .find(Tree.named(state.request().to()))
                                 .exists()) {
                     next = next.withAbsentDestination();
                 }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -82,11 +83,11 @@ record RestoreSteps(
     }
 
     private Path path() {
-        return Path.of(request.path());
+        return Tree.named(request.path());
     }
 
     private Path to() {
-        return Path.of(request.to());
+        return Tree.named(request.to());
     }
 
     private TreeCopy copier() {
@@ -199,6 +200,10 @@ record RestoreSteps(
     private void requirePaths(Tree source, Tree live) throws IOException, HostException {
         String shown = request.path().substring(1);
         if (!source.find(path()).exists()) {
+            Optional<Path> spelled = source.lookAlike(path());
+            if (spelled.isPresent()) {
+                throw new VolumeSnapshots.OtherSpelling(Tree.text(spelled.get()));
+            }
             String advice = source.find(Path.of("/data", shown)).exists()
                     ? "; did you mean data/" + shown + "?"
                     : request.source().isPresent()
@@ -209,6 +214,10 @@ record RestoreSteps(
                     "path",
                     shown,
                     "a path in the snapshot, from the volume's root and not through a symbolic link" + advice);
+        }
+        if (Stream.of(path(), to()).anyMatch(each -> each.endsWith(".sfo"))
+                && !(source.find(path()).isFile() && !live.find(to()).isDirectory())) {
+            throw new Invalid("path", shown, "a path to your own data; a directory named .sfo belongs to the agent");
         }
         Optional<Path> obstacle = live.obstacle(to());
         if (obstacle.isPresent()) {
@@ -449,13 +458,16 @@ record RestoreSteps(
     /** Does nothing if the copy is in place already. */
     private void place(Path copy, Tree live) throws IOException, HostException {
         if (Inode.of(copy).exists()) {
-            exec.need(
-                    call,
-                    "mv",
-                    "--no-clobber",
-                    "--no-target-directory",
-                    copy.toString(),
-                    live.at(to()).toString());
+            // Java cannot pass a name that is not valid UTF-8 as an argument.
+            Tree.createPrivateDirectory(scratch);
+            Path names = Files.write(scratch.resolve("names"), Tree.terminated(copy));
+            Files.write(names, Tree.terminated(live.at(to())), StandardOpenOption.APPEND);
+            try {
+                exec.need(
+                        call, "xargs", "--null", "--arg-file=" + names, "mv", "--no-clobber", "--no-target-directory");
+            } finally {
+                Tree.delete(scratch, () -> {});
+            }
         }
         if (Inode.of(copy).exists()) {
             throw new HostException("a client has created " + request.to().substring(1) + " meanwhile");

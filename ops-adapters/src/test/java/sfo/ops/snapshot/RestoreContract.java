@@ -286,12 +286,34 @@ abstract class RestoreContract extends Sandbox {
     }
 
     @Test
+    void restoresAFileWhateverItsName() throws Exception {
+        String names = "names=($'caf\\351' 'not\\xE9' .sfo $'Re\\314\\201sume\\314\\201'); cd data/docs; ";
+        onVolume(names + "for name in \"${names[@]}\"; do echo old >\"$name\"; done; mkdir ../.sfo");
+        snapshot();
+        onVolume(names + "rm \"${names[@]}\"; echo new >\"${names[0]}\"");
+
+        for (String name : List.of("caf\\xE9", "not\\x5CxE9", ".sfo")) {
+            restore("/data/docs/" + name);
+        }
+        restore(request(SNAPSHOT, "/data/docs/caf\\xE9", "/data/docs/th\\xE9", false));
+        assertThatThrownBy(() -> host.preview(request(SNAPSHOT, "/data/docs/Résumé", "/data/docs/Résumé", false)))
+                .isInstanceOfSatisfying(
+                        VolumeSnapshots.OtherSpelling.class,
+                        other -> assertThat(other.path).isEqualTo("/data/docs/Re\u0301sume\u0301"));
+        restore("/data/docs/Re\u0301sume\u0301");
+
+        assertThat(onVolume(names + "cat \"${names[@]}\" $'th\\351'")).isEqualTo("old\n".repeat(5));
+        assertThatThrownBy(() -> attempt(request(SNAPSHOT, "/data/.sfo", "/data/.sfo", false)))
+                .isInstanceOf(Invalid.class);
+    }
+
+    @Test
     void followsNoLinkEvenIfItAppearsDuringTheRestore() throws Exception {
         Path outside = Files.createDirectory(dir.resolve("outside"));
         snapshot();
         onVolume("rm data/docs/letter");
         beforeCommand = argv -> {
-            if (argv.get(0).equals("mv")) {
+            if (argv.contains("mv")) {
                 onVolume("rmdir data/docs; ln -s " + outside + " data/docs");
             }
         };

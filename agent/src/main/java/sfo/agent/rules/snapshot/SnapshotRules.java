@@ -49,7 +49,11 @@ public final class SnapshotRules {
             Optional<String> to,
             boolean acceptLoss,
             boolean ignoreInitiators,
-            Optional<String> from) {}
+            Optional<String> from) {
+        public Arguments withPath(String other) {
+            return new Arguments(snapshot, Optional.of(other), lun, to, acceptLoss, ignoreInitiators, from);
+        }
+    }
 
     /** @param isDirectory tests a path from the volume's root */
     public record Mount(String point, Predicate<String> isDirectory) {}
@@ -212,14 +216,18 @@ public final class SnapshotRules {
                 || relative.startsWith("/")
                 || names.contains("..")
                 || text.contains("\0")
-                || names.stream().anyMatch(name -> name.getBytes(StandardCharsets.UTF_8).length > LONGEST_NAME)) {
+                || names.stream()
+                        .anyMatch(
+                                name -> name.replaceAll("\\\\x[0-9A-F]{2}", "?").getBytes(StandardCharsets.UTF_8).length
+                                        > LONGEST_NAME)) {
             throw new Invalid(
                     option,
                     text,
                     "a path within the volume, without '..', such as data/report.odt or " + mountPoint
                             + "/data/report.odt");
         }
-        if (SnapshotRestore.INTERNAL.contains(names.get(0)) || names.contains(".sfo")) {
+        if (SnapshotRestore.INTERNAL.contains(names.get(0))
+                || names.subList(0, names.size() - 1).contains(".sfo")) {
             throw new Invalid(
                     option, text, "a path to your own data; this one belongs to the agent or the file system");
         }

@@ -242,7 +242,7 @@ public final class Changes {
         }
         List<String> names = wanted.exists() ? writtenNames : deletedNames;
         if (names.size() < SnapshotRestore.Names.MOST) {
-            names.add(path.toString().substring(1).replaceAll("\\p{Cntrl}", "?"));
+            names.add(Tree.text(path).substring(1).replaceAll("\\p{Cntrl}", "?"));
         }
         if (selection.luns().contains(path)) {
             changedLuns.add(path);
