@@ -1,10 +1,25 @@
 // Reads the agent's JSON API.
 
 import { redraw } from './dom.js';
+import { storage } from './stored.js';
 
 const RETRY_MILLIS = 3000;
 const resources = new Map();
 let clockOffset = 0;
+let sessionId = '';
+
+/** The ID of this browser's session, which its tabs share. Empty if it is not signed in. */
+export const session = {
+  get id() {
+    return storage()?.getItem('sfo-session') ?? sessionId;
+  },
+  set id(value) {
+    sessionId = value;
+    storage()?.setItem('sfo-session', value);
+  },
+};
+
+export class SignInNeeded extends Error {}
 
 /** The agent's time, so that ages are right when the browser's clock is wrong. */
 export const agentTime = () => Date.now() + clockOffset;
@@ -16,7 +31,7 @@ export async function get(path, timeoutMillis) {
   let response;
   let text;
   try {
-    response = await fetch(url, { cache: 'no-store', signal: AbortSignal.timeout(timeoutMillis) });
+    response = await fetch(url, { cache: 'no-store', headers: { 'X-Session': session.id }, signal: AbortSignal.timeout(timeoutMillis) });
     text = await response.text();
   } catch (cause) {
     const timedOut = cause.name === 'TimeoutError' || cause.name === 'AbortError';
@@ -27,7 +42,7 @@ export async function get(path, timeoutMillis) {
   if (Math.abs(offset - clockOffset) > 2000) clockOffset = offset;
 
   const json = response.headers.get('Content-Type')?.includes('json') ? JSON.parse(text) : null;
-  if (response.status === 401) throw new Error('The agent rejected the token. Reload the page to enter it again.');
+  if (response.status === 401) throw new SignInNeeded('You are not signed in.');
   if (!response.ok || json == null) throw new Error(`HTTP ${response.status}: ${json?.text ?? text.slice(0, 300)}`);
   if (!('exit' in json && 'text' in json)) return json;
   if (json.body == null) throw new Error(json.text);
@@ -47,7 +62,8 @@ export function resource(path, maxAgeMillis, version = '') {
     get(path, 25000)
       .then(data => ({ data, error: null }), error => ({ error: error.message }))
       .then(result => {
-        Object.assign(entry, result, { loading: false, at: performance.now() });
+        // A response that was on its way when the path was forgotten may be outdated.
+        Object.assign(entry, entry.version === null && entry.data ? {} : result, { loading: false, at: performance.now() });
         redraw();
       });
   }

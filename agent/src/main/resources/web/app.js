@@ -5,16 +5,17 @@ import { backupsPage } from './backups.js';
 import { chartsPage } from './charts.js';
 import { clientsPage } from './clients.js';
 import { command } from './command.js';
-import { dialogView, isAsking } from './confirm.js';
+import { dialogView, failureNotices, isAsking } from './confirm.js';
 import { h, mount, redraw } from './dom.js';
 import { span } from './format.js';
 import { historyPage } from './history.js';
 import { icon } from './icons.js';
 import { live, startPolling } from './live.js';
 import { clusterOf } from './model.js';
-import { adviceList, overviewPage } from './overview.js';
+import { overviewPage } from './overview.js';
 import { memberLinks } from './reports.js';
 import { servicesPage, sharesPage, targetsPage } from './resources.js';
+import { signInPage, signOutButton } from './session.js';
 import { snapshotsPage } from './snapshots.js';
 import { systemPage } from './system.js';
 import { startTheme, themeButton } from './theme.js';
@@ -43,8 +44,8 @@ const focusPage = () => document.querySelector('main').focus({ preventScroll: tr
 
 function view() {
   const page = PAGES.find(({ id }) => location.hash === `#${id}`) ?? PAGES[0];
-  const cluster = live.status && clusterOf(live, agentTime());
-  const worst = cluster && !live.lost ? adviceList(cluster)[0] : null;
+  const cluster = live.outlook && clusterOf(live, agentTime());
+  const worst = cluster && !live.lost ? cluster.verdicts[0] : null;
   const headline = live.lost ? 'Connection lost' : worst?.headline;
   const title = [headline, cluster?.self, 'simple-failover'].filter(Boolean).join(' · ');
   if (document.title !== title) document.title = title;
@@ -53,11 +54,12 @@ function view() {
     h('aside', { inert: isAsking() },
       h('div.brand', {}, h('span.logo', {}, icon('logo')), 'simple-failover'),
       h('nav', { 'aria-label': 'Pages' }, PAGES.map(other => h('a', { href: `#${other.id}`, 'aria-current': other === page && 'page' }, icon(other.id), other.title))),
-      h('div.about', {}, themeButton(), cluster && note(`Version ${cluster.version}`))),
+      h('div.about', {}, themeButton(), !live.signedOut && signOutButton(), cluster && note(`Version ${cluster.version}`))),
     h('main', { tabindex: -1, inert: isAsking() },
       h('header.top', {}, h('h1', {}, page.title), cluster && memberLinks(cluster), cluster && h('span.muted', {}, 'Appliance ', h('strong', {}, cluster.self)), connection()),
       h('div.announcer', { role: 'status' }, headline),
       live.lost && lostBanner(cluster),
+      failureNotices(),
       page.id !== 'overview' && ['critical', 'warning', 'busy'].includes(worst?.tone)
         && h('a.notice', { class: worst.tone, href: '#overview' }, icon(worst.tone), `${worst.headline}. Open the overview.`),
       h('div.page', { key: page.id, class: live.lost && 'stale' }, content(page, cluster))),
@@ -67,7 +69,7 @@ function view() {
 
 /** A page that cannot be drawn must not leave the previous state on the screen. */
 function content(page, cluster) {
-  if (!cluster) return !live.lost && empty('Connecting to the agent…');
+  if (!cluster) return !live.lost && (live.signedOut ? signInPage() : empty('Connecting to the agent…'));
   try {
     return page.render(cluster, Boolean(live.lost));
   } catch (error) {
@@ -78,7 +80,7 @@ function content(page, cluster) {
 
 function connection() {
   if (live.lost) return badge({ tone: 'critical', label: 'Disconnected' });
-  if (!live.status) return badge({ tone: 'neutral', label: 'Connecting' });
+  if (!live.outlook) return badge({ tone: 'neutral', label: live.signedOut ? 'Signed out' : 'Connecting' });
   return badge(Date.now() - live.receivedAt > DELAYED_MILLIS ? { tone: 'warning', label: 'Delayed' } : { tone: 'ok', label: 'Live' });
 }
 

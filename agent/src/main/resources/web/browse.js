@@ -6,8 +6,8 @@ import { fieldView } from './fields.js';
 import { number, size, utc } from './format.js';
 import { icon } from './icons.js';
 import { table } from './list.js';
+import { hasToken, post, tokenField } from './session.js';
 import { actionsColumn, restoreButton } from './storage.js';
-import { hasToken, post, tokenField } from './tokens.js';
 import { card, empty, muted } from './widgets.js';
 
 /** @typedef {import('./storage.js').Snapshot} Snapshot */
@@ -23,8 +23,8 @@ let place = null;
 const typed = { start: '' };
 
 /** @param {Place} where */
-const requestOf = ({ snapshot: { group, volume, name }, path, starts }) => (
-  { action: 'snapshot-browse', group, fields: { volume, name, path: path.join('/'), start: starts.at(-1) ?? '' } });
+const requestOf = ({ snapshot: { group, volume, id }, path, starts }) => (
+  { action: 'snapshot-browse', group, fields: { volume, name: id, path: path.join('/'), start: starts.at(-1) ?? '' } });
 
 /** @param {Place} where */
 async function load(where) {
@@ -40,7 +40,7 @@ async function load(where) {
 function keepFocus() {
   queueMicrotask(() => {
     const next = document.querySelector('.browser [name=typed]') ?? document.querySelector('.crumbs button:last-child') ?? document.querySelector('main');
-    if (document.activeElement === document.body && next instanceof HTMLElement) next.focus();
+    if (document.activeElement?.matches('body, main') && next instanceof HTMLElement) next.focus();
   });
 }
 
@@ -49,15 +49,20 @@ function keepFocus() {
  * @param {string[]} path
  */
 function enter(snapshot, path) {
-  typed.start = '';
-  place = { snapshot, path, starts: [] };
-  if (hasToken(requestOf(place))) void load(place);
-  redraw();
-  keepFocus();
+  history.pushState({ snapshot, path }, '');
+  followHistory();
 }
 
 function leave() {
-  place = null;
+  history.pushState(null, '');
+  followHistory();
+}
+
+/** Each directory is an entry in the browser's history, so that Back returns to the previous one. */
+function followHistory() {
+  typed.start = '';
+  place = history.state && { ...history.state, starts: [] };
+  if (place && hasToken(requestOf(place))) void load(place);
   redraw();
   keepFocus();
 }
@@ -107,4 +112,4 @@ export function browserView(cluster) {
     page ? table(columns, (/** @type {Entry} */ entry) => entry.name)(page.entries) : !error && hasToken(requestOf(place)) && empty('Loading…')));
 }
 
-addEventListener('hashchange', () => { place = null; });
+addEventListener('popstate', followHistory);

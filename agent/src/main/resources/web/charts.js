@@ -5,14 +5,14 @@ import { resource } from './api.js';
 import { h } from './dom.js';
 import { fieldView } from './fields.js';
 import { size, span } from './format.js';
-import { ageNotices, listsOf } from './reports.js';
+import { ageNotices, historyOf } from './reports.js';
 import { card, empty, loaded } from './widgets.js';
 
 /** @typedef {{ age: number, appliance: string, connected: boolean, usedBytes: number, resyncFraction?: number,
  *   rates?: { readBytesPerSecond: number, writtenBytesPerSecond: number, latencyMillis?: number } }} Point */
 /** @typedef {(point: Point) => number | undefined} Line */
 /** @typedef {{ title: string, lines: Record<string, Line>, format: (value: number) => string, least: number, none: string }} Chart */
-/** @typedef {{ age: number, kind: string, appliance: string }} Mark */
+/** @typedef {{ age: number, tone: string, label: string }} Mark */
 
 const NO_COUNTERS = 'No requests have been measured. The requests of a ZFS volume are not counted.';
 /** @type {Chart[]} */
@@ -32,13 +32,11 @@ const chosen = { volume: '', period: 'hour' };
 
 /** @param {import('./reports.js').Cluster} cluster */
 export function chartsPage(cluster) {
-  const volumes = cluster.groups.flatMap(group => group.volumes.map(volume => ({ group, id: `${group.name}/${volume.name}` })));
+  const volumes = cluster.groups.flatMap(group => group.volumes.map(volume => ({ group, mirror: volume.mirror, id: `${group.name}/${volume.name}` })));
   if (volumes.length === 0) return empty('No volumes exist.');
-  const { group, id } = volumes.find(volume => volume.id === chosen.volume) ?? volumes[0];
+  const { group, mirror, id } = volumes.find(volume => volume.id === chosen.volume) ?? volumes[0];
   chosen.volume = id;
-  const failovers = (listsOf(cluster).data?.history ?? [])
-    .filter(operation => operation.group === group.name && operation.kind.startsWith('failover'))
-    .map(({ started, member }) => ({ age: Math.max(0, cluster.now - Date.parse(started)), kind: 'Failover', appliance: member }));
+  const all = (historyOf(cluster).data ?? []).filter(row => row.group === group.name).flatMap(row => markOf(row, cluster.now));
   return [
     ageNotices(cluster, [group.active]),
     h('div.choices', {},
@@ -46,23 +44,36 @@ export function chartsPage(cluster) {
       fieldView({ name: 'period', label: 'Period', choices: { hour: 'Last hour', day: 'Last day' } }, chosen)),
     loaded(resource(`charts/${id}`, 5000), (/** @type {Record<string, Point[]>} */ periods) => {
       const points = periods[chosen.period];
-      const marks = [...failovers, ...moves(points, failovers)].filter(mark => mark.age <= PERIODS[chosen.period]).sort((x, y) => x.age - y.age);
-      return h('div.charts', {}, CHARTS.map(chart => chartCard(chart, points, marks)));
+      const marks = [...all, ...resyncMark(mirror, cluster.now)].filter(mark => mark.age <= PERIODS[chosen.period]).sort((x, y) => x.age - y.age);
+      return [legend(marks), h('div.charts', {}, CHARTS.map(chart => chartCard(chart, points, marks)))];
     }),
   ];
 }
 
 /**
- * The changes of the active appliance that no failover explains.
- * @param {Point[]} points
- * @param {Mark[]} failovers
+ * @param {import('./reports.js').Operation} row
+ * @param {number} now
+ * @returns {Mark[]} empty unless the group has changed its appliance, or a failover was rolled back
  */
-function moves(points, failovers) {
-  const slack = 10000;
-  return points.filter((point, index) => index > 0 && point.appliance !== points[index - 1].appliance
-    && !failovers.some(({ age, appliance }) => appliance === point.appliance && age > point.age - slack && age < points[index - 1].age + slack))
-    .map(({ age, appliance }) => ({ age, kind: 'Move', appliance }));
+function markOf({ kind, state, ended, claim }, now) {
+  const age = Math.max(0, now - Date.parse(ended ?? ''));
+  if (kind === 'failover' && state === 'UNDONE') return [{ age, tone: 'warning', label: `Failed failover to ${claim.appliance}` }];
+  if (state !== 'DONE' || !['failover', 'move', 'undo', 'handover'].includes(kind)) return [];
+  return [kind === 'failover' ? { age, tone: 'critical', label: `Failover to ${claim.appliance}` } : { age, tone: 'neutral', label: `Move to ${claim.appliance}` }];
 }
+
+/**
+ * A resync that is shorter than the interval between two readings has no curve, so the end of the last one is marked.
+ * @param {{ sync: string, since?: string } | undefined} mirror
+ * @param {number} now
+ * @returns {Mark[]}
+ */
+const resyncMark = (mirror, now) => (mirror?.sync === 'REPLICATING' && mirror.since
+  ? [{ age: Math.max(0, now - Date.parse(mirror.since)), tone: 'ok', label: 'Replica up to date' }] : []);
+
+/** @param {Mark[]} marks */
+const legend = marks => marks.length > 0 && h('ul.marks', { 'aria-label': 'Marks in the charts' },
+  marks.map(({ age, tone, label }) => h('li', { class: tone }, `${label}, ${span(age)} ago`)));
 
 /**
  * @param {Chart} chart
@@ -83,8 +94,7 @@ function chartCard({ title, lines, format, least, none }, points, marks) {
     const joined = index > 0 && point.connected && line(points[index - 1]) !== undefined;
     return value === undefined ? '' : `${joined ? 'L' : 'M'}${x(point.age)} ${y(value)}h0`;
   }).join('');
-  const labels = marks.map(({ kind, appliance }) => `${kind} to ${appliance}`);
-  const description = [`${title}: at most ${format(Math.max(...values))}`, ...marks.map((mark, index) => `${labels[index]} ${span(mark.age)} ago`)].join('. ');
+  const description = [`${title}: at most ${format(Math.max(...values))}`, ...marks.map(mark => `${mark.label} ${span(mark.age)} ago`)].join('. ');
   return card(title,
     h('div.legend', {}, Object.entries(lines).map(([name, line], index) => {
       const newest = line(points[points.length - 1]);
@@ -93,9 +103,6 @@ function chartCard({ title, lines, format, least, none }, points, marks) {
     h('svg.chart', { viewBox: `0 0 ${right + 8} ${BOTTOM + 24}`, role: 'img', 'aria-label': description },
       [0, top / 2, top].map(value => [h('path.grid', { d: `M${LEFT} ${y(value)}H${right}` }), h('text', { x: LEFT - 6, y: y(value) + 4 }, format(value))]),
       [period, period / 2, 0].map(age => h('text', { class: age > 0 && 'centred', x: x(age), y: BOTTOM + 18 }, age > 0 ? `${span(age)} ago` : 'now')),
-      marks.map(({ age, kind }, index) => h('g.mark', { class: kind === 'Failover' ? 'critical' : 'neutral' },
-        h('title', {}, `${labels[index]}, ${span(age)} ago`),
-        h('path', { d: `M${x(age)} ${TOP - 6}V${BOTTOM}` }),
-        (index === 0 || x(marks[index - 1].age) - x(age) > 90) && h('text', { x: x(age), y: TOP - 10 }, labels[index]))),
+      marks.map(({ age, tone, label }) => h('g.mark', { class: tone }, h('title', {}, `${label}, ${span(age)} ago`), h('path', { d: `M${x(age)} ${TOP - 6}V${BOTTOM}` }))),
       Object.values(lines).map((line, index) => h(`path.curve.series-${index}`, { d: pathOf(line) }))));
 }

@@ -5,12 +5,14 @@ import { forget, get } from './api.js';
 import { command } from './command.js';
 import { h, redraw } from './dom.js';
 import { applicable, fieldView, initialValues, submitted } from './fields.js';
-import { hasToken, post, TIMEOUT_MILLIS, tokenField } from './tokens.js';
+import { hurry } from './live.js';
+import { hasToken, post, TIMEOUT_MILLIS, tokenField } from './session.js';
 import { note } from './widgets.js';
 
-/** @typedef {import('./tokens.js').Request} Request */
+/** @typedef {import('./session.js').Request} Request */
 /** @typedef {import('./fields.js').Field} Field */
-/** @typedef {{ command: string, text: string, hash: string, field?: string, unfenced?: boolean, reasons?: { text: string }[] }} Plan */
+/** @typedef {{ command: string, text: string, hash: string, outcome?: string, field?: string, problem?: string, unfenced?: boolean,
+ *   reasons?: { text: string }[] }} Plan */
 /** @typedef {{ id: string, state: string, text: string }} Entry */
 /** @typedef {{ title: string, request: Request, fields: Field[], values: Record<string, string>, opener: Element | null,
  *   busy: boolean, error: string, plan?: Plan, entry?: Entry }} Dialog */
@@ -20,6 +22,12 @@ const POLL_MILLIS = 500;
 
 /** @type {Dialog | null} */
 let dialog = null;
+
+/**
+ * The actions that failed after their dialog was closed.
+ * @type {Set<Dialog>}
+ */
+const failures = new Set();
 
 /** How many characters fit into a line of the plan; see actions.css. */
 const columns = () => (innerWidth > 700 ? 72 : Math.floor((innerWidth - 70) / 7));
@@ -41,7 +49,10 @@ function close() {
   const opener = dialog?.opener;
   dialog = null;
   redraw();
-  queueMicrotask(() => opener instanceof HTMLElement && opener.focus());
+  queueMicrotask(() => {
+    const next = opener?.isConnected ? opener : document.querySelector('main');
+    if (next instanceof HTMLElement) next.focus();
+  });
 }
 
 /** Redraws, and puts the focus on the field in error, or else on the first field or button. */
@@ -89,13 +100,18 @@ async function follow(open) {
       open.entry = await get(`actions/${open.entry.id}`, TIMEOUT_MILLIS);
       open.error = '';
     } catch {
-      if (open !== dialog) return;
       open.error = 'The agent does not answer. The page keeps asking.';
     }
     redraw();
   }
+  if (open !== dialog && open.entry?.state !== 'DONE') failures.add(open);
   forget('plugins');
+  hurry();
 }
+
+export const failureNotices = () => [...failures].map(failed => h('div.notice.critical.failure', { key: failed.entry?.id, role: 'alert' },
+  h('div', {}, h('strong', {}, `This action failed: ${failed.title}`), note(failed.entry?.text)),
+  h('button', { type: 'button', onclick: () => failures.delete(failed) && redraw() }, 'Dismiss')));
 
 /**
  * @param {Dialog} open
@@ -103,13 +119,12 @@ async function follow(open) {
  */
 function formStage(open) {
   const { request, fields, values, plan } = open;
-  const error = plan?.text.replace(/^(sfo [a-z ]+|error): /, '').replace(/\n(See: | {2}|hint: )[^]*/, '');
   return {
-    content: [applicable(fields, values).map(field => fieldView(field, values, field.name === plan?.field ? error : '')), tokenField(request)],
+    content: [applicable(fields, values).map(field => fieldView(field, values, field.name === plan?.field ? plan.problem : '')), tokenField(request)],
     label: 'Show the plan',
     submit: () => {
       const differing = fields.find(({ name, repeats }) => repeats && values[name] !== values[repeats]);
-      open.plan = differing && { command: '', hash: '', field: differing.name, text: 'The passwords do not match.' };
+      open.plan = differing && { command: '', hash: '', text: '', field: differing.name, problem: 'The passwords do not match.' };
       if (differing) show();
       else void send(open, 'plan');
     },
@@ -134,6 +149,10 @@ function planStage(open, plan) {
   const back = open.fields.length > 0;
   const text = h('pre', { tabindex: 0 }, plan.text);
   const equivalent = plan.command && command(plan.command);
+  if (plan.outcome === 'NOTHING_TO_DO') return { back, content: [h('p.notice.info', {}, 'There is nothing to do.'), text] };
+  if (plan.outcome === 'UNKNOWN') {
+    return { back, content: [h('p.notice.warning', {}, 'The plan could not be made.'), text, equivalent], label: 'Try again', submit: () => void send(open, 'plan') };
+  }
   if (!plan.hash) {
     const more = request.plugin || request.fields ? '' : ' Overrides and accepting loss need a terminal.';
     return { back, content: [h('p.notice.critical', {}, `This would be refused.${more}`), text, equivalent] };
@@ -189,6 +208,7 @@ export function dialogView() {
       label && h('button.primary', { type: 'submit', 'aria-disabled': String(open.busy) }, open.busy ? 'Please wait…' : label))));
 }
 
+addEventListener('popstate', () => dialog && close());
 addEventListener('keydown', event => {
   if (event.key === 'Escape' && dialog) close();
 });

@@ -42,6 +42,8 @@ export function redraw() {
     updateChildren(mounted.root, flatten([mounted.view()], ''));
     // Reordering an element takes its focus away.
     if (focused?.isConnected && focused !== document.activeElement) focused.focus({ preventScroll: true });
+    // A removed element would send the focus back to the top of the page.
+    else if (focused && !focused.isConnected) document.querySelector('main')?.focus({ preventScroll: true });
   });
 }
 

@@ -12,7 +12,8 @@ import { h, redraw } from './dom.js';
  * @property {Values} [choices] the label of each value
  * @property {string} [hint]
  * @property {boolean} [required]
- * @property {boolean} [ifChanged] whether the initial value is left out of the request
+ * @property {boolean | string[]} [ifChanged] whether the initial value is left out of the request, or the other fields
+ *   that must be unchanged too for that
  * @property {string} [repeats] the field whose value must be typed again here
  * @property {(values: Values) => boolean} [when] whether the field applies
  * @property {(value: string, values: Values) => Values} [sends] what the request carries in place of the value
@@ -34,8 +35,10 @@ export const applicable = (fields, values) => fields.filter(field => field.when?
  * @param {Values} values
  */
 export function submitted(fields, values) {
+  const initial = initialValues(fields);
+  const unchanged = (/** @type {string} */ name) => values[name] === initial[name];
   return Object.fromEntries(applicable(fields, values)
-    .filter(({ name, repeats, ifChanged, initial }) => !repeats && !(ifChanged && values[name] === initial))
+    .filter(({ name, repeats, ifChanged }) => !repeats && !(ifChanged && [name, ...(ifChanged === true ? [] : ifChanged)].every(unchanged)))
     .flatMap(({ name, sends }) => Object.entries(sends?.(values[name], values) ?? { [name]: name === 'password' ? values[name] : values[name].trim() })));
 }
 

@@ -18,12 +18,12 @@ export function setFilter(noun, filter) {
   redraw();
 }
 
-/** A row matches if its text contains every word of the filter. The word group:NAME selects one group. */
+/** A row matches if its text contains every word of the filter. The word group:NAME selects one group, and the rows that concern all. */
 export function pagedList({ noun, rows, text, render, none }) {
   if (rows.length === 0) return none;
   const state = stateOf(noun);
   const terms = state.filter.toLowerCase().split(/\s+/).filter(Boolean);
-  const matching = rows.filter(row => terms.every(term => term === `group:${row.group}` || text(row).toLowerCase().includes(term)));
+  const matching = rows.filter(row => terms.every(term => term === `group:${row.group}` || (term.startsWith('group:') && !row.group) || text(row).toLowerCase().includes(term)));
   const pages = Math.max(1, Math.ceil(matching.length / PAGE_SIZE));
   const page = Math.min(state.page, pages - 1);
   const first = page * PAGE_SIZE;

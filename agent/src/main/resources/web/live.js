@@ -1,29 +1,39 @@
 // Polls the agent and holds what it last reported.
 
-import { get } from './api.js';
+import { get, SignInNeeded } from './api.js';
 import { redraw } from './dom.js';
 import { isOperating } from './model.js';
 
 const TIMEOUT_MILLIS = 5000;
 /** A single dropped request is not yet a lost agent. */
 const GRACE_MILLIS = 3000;
+const HURRY_MILLIS = 3000;
 
-/** lost and overviewError are messages, or null. receivedAt is the browser's time of the last status. */
-export const live = { status: null, overview: null, cluster: null, receivedAt: 0, lost: null, overviewError: null };
+/** lost and overviewError are messages, or null. receivedAt is the browser's time of the last outlook. */
+export const live = { outlook: null, overview: null, cluster: null, receivedAt: 0, lost: null, overviewError: null, signedOut: false };
+const wakeUp = new EventTarget();
 let overviewAt = 0;
+let hurriedAt = 0;
 
 export function startPolling() {
-  poll(readStatus, () => (isEventful() ? 400 : 1500));
+  poll(readOutlook, () => (isEventful() ? 400 : 1500));
   poll(readOverview, () => (isEventful() ? 1000 : 2000));
   poll(readCluster, () => 2000);
 }
 
-async function readStatus() {
+/** Reads everything at once and then often, because something has just changed. */
+export function hurry() {
+  hurriedAt = Date.now();
+  wakeUp.dispatchEvent(new Event('wake'));
+}
+
+async function readOutlook() {
   try {
-    live.status = await get('status', TIMEOUT_MILLIS);
-    Object.assign(live, { receivedAt: Date.now(), lost: null });
+    live.outlook = await get('outlook', TIMEOUT_MILLIS);
+    Object.assign(live, { receivedAt: Date.now(), lost: null, signedOut: false });
   } catch (error) {
-    if (Date.now() - live.receivedAt > GRACE_MILLIS) live.lost = error.message;
+    if (error instanceof SignInNeeded) Object.assign(live, { outlook: null, lost: null, signedOut: true });
+    else if (Date.now() - live.receivedAt > GRACE_MILLIS) live.lost = error.message;
   }
 }
 
@@ -46,25 +56,27 @@ async function readCluster() {
 
 /** An operation is running or likely to start. */
 function isEventful() {
-  return !live.lost && live.status?.groups.some(group => isOperating(group) || live.overview?.down.includes(group.claim.appliance));
+  return !live.lost && live.outlook?.status.groups.some(group => isOperating(group) || live.outlook.down.includes(group.claim.appliance));
 }
 
 async function poll(read, interval) {
   for (;;) {
     await read();
     redraw();
-    await pause(document.hidden ? 5000 : interval());
+    await pause(document.hidden ? 5000 : Date.now() - hurriedAt < HURRY_MILLIS ? 250 : interval());
   }
 }
 
-/** Ends early when the tab is shown or hidden. */
+/** Ends early when the tab is shown or hidden, and for hurry(). */
 function pause(millis) {
   return new Promise(resolve => {
     const timer = setTimeout(end, millis);
     document.addEventListener('visibilitychange', end);
+    wakeUp.addEventListener('wake', end);
     function end() {
       clearTimeout(timer);
       document.removeEventListener('visibilitychange', end);
+      wakeUp.removeEventListener('wake', end);
       resolve();
     }
   });

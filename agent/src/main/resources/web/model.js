@@ -1,6 +1,5 @@
-// Combines the live status with the monitor's cached overview into what the pages show.
+// Combines the agent's outlook with the monitor's cached overview into what the pages show.
 
-const UNREACHABLE = ['unreachable', 'down', 'absent'];
 const OPERATING = ['FAILING_OVER', 'ROLLING_BACK', 'UNDOING'];
 /** The monitor renews its overview every 30 s. */
 const STALE_MILLIS = 120000;
@@ -8,14 +7,14 @@ const STALE_MILLIS = 120000;
 /** The state changes a moment before the status contains the operation's steps. */
 export const isOperating = group => OPERATING.includes(group.state);
 
-export function clusterOf({ status, overview, cluster, overviewError, lost }, now) {
+export function clusterOf({ outlook, overview, cluster, overviewError, lost }, now) {
+  const { status } = outlook;
   const problem = overviewError ?? (overview && now - Date.parse(overview.at) > STALE_MILLIS ? 'The last check is out of date.' : null);
   // After a lost connection the whole page is marked as old, and keeps what was last known.
   const observed = problem && !lost ? null : overview;
   const members = status.members.map(member => ({
     ...member,
-    // Heartbeats tell sooner than the membership state, both when an appliance fails and when it returns.
-    down: observed ? observed.down.includes(member.appliance) : !member.self && UNREACHABLE.includes(member.state),
+    down: outlook.down.includes(member.appliance),
     maintenance: status.groups.some(group => group.definition.maintenance?.includes(member.appliance)),
   })).sort((x, y) => x.appliance.localeCompare(y.appliance));
   return {
@@ -24,20 +23,17 @@ export function clusterOf({ status, overview, cluster, overviewError, lost }, no
     version: status.version,
     members,
     isDown: name => members.some(member => member.appliance === name && member.down),
-    groups: status.groups.map(group => groupOf(group, observed, cluster)),
+    groups: status.groups.map(group => groupOf(group, outlook, cluster)),
+    verdicts: outlook.verdicts.map(verdict => ({ ...verdict, tone: verdict.tone.toLowerCase() })),
     reports: cluster?.members ?? [],
     observed,
     problem,
   };
 }
 
-function groupOf(group, observed, cluster) {
+function groupOf(group, outlook, cluster) {
   const { definition } = group;
   const { name } = definition;
-  const then = observed?.status.groups.find(other => other.definition.name === name);
-  // A check from before a change of role or replication says nothing about the group as it is now.
-  const current = then && situation(then) === situation(group);
-  const operations = (observed?.operations ?? []).filter(operation => operation.group === name);
   return {
     ...group,
     name,
@@ -53,16 +49,11 @@ function groupOf(group, observed, cluster) {
       mirror: group.mirrors.find(mirror => mirror.volume === volume.name),
       usage: cluster?.usage.find(usage => usage.group === name && usage.volume === volume.name),
     })),
-    readiness: current ? observed.readiness[name] : undefined,
-    latest: group.operation ?? operations.sort(newestFirst)[0],
+    readiness: outlook.readiness[name],
+    latest: group.operation ?? outlook.operations[name],
+    drill: outlook.drills[name],
   };
 }
-
-function situation(group) {
-  return [group.claim.id, group.servedHere, isOperating(group), ...group.mirrors.map(mirror => mirror.sync)].join();
-}
-
-export const newestFirst = (x, y) => Date.parse(y.started) - Date.parse(x.started);
 
 /** The reasons of the status and of the readiness check, each once, the most serious first. */
 export function reasonsOf(group) {

@@ -1,7 +1,6 @@
 // The first page: each group's state and next command, the cluster, and a summary of each group.
 
 import { actionsCard, buttonFor } from './actions.js';
-import { adviceFor } from './advice.js';
 import { clusterDrawing } from './cluster.js';
 import { command, remedy } from './command.js';
 import { h } from './dom.js';
@@ -17,20 +16,15 @@ import { badge, card, empty, muted, note } from './widgets.js';
 
 const VOLUMES_SHOWN = 5;
 
-/** The advice for every group, the most urgent first. */
-export function adviceList(cluster) {
-  return cluster.groups.map(group => ({ group, ...adviceFor(group, cluster) })).sort(byUrgency);
-}
-
 /** Without a connection, no verdict or command is offered: it may no longer be right. */
 export function overviewPage(cluster, lost) {
   return [
-    !lost && (cluster.groups.length > 0 ? adviceList(cluster).map(advice => verdict(advice, cluster)) : verdict(withoutGroups(cluster), cluster)),
+    !lost && (cluster.groups.length > 0 ? cluster.verdicts.map(each => verdict(each, cluster)) : verdict(withoutGroups(cluster), cluster)),
     !lost && actionsCard(cluster),
     cluster.groups.filter(group => group.operation).map(group => operationCard(group, cluster)),
     h('div.columns', { class: cluster.members.length > 3 && 'single' },
       card('Cluster', muted(`As seen from ${cluster.self}`), cluster.members.length > 0 ? clusterDrawing(cluster) : empty('The members are not known yet.')),
-      alertsCard(cluster)),
+      h('div.stack.urgent', {}, alertsCard(cluster), volumesCard(cluster))),
     cluster.groups.map(group => groupSection(group, cluster)),
   ];
 }
@@ -48,11 +42,12 @@ function withoutGroups({ members, self }) {
     };
 }
 
-function verdict({ group, tone, headline, detail, next }, { self }) {
-  return h('section.verdict', { key: group?.name, class: tone },
+function verdict({ group, tone, headline, detail, next }, { self, groups }) {
+  const waiting = groups.find(({ name }) => name === group)?.waiting;
+  return h('section.verdict', { key: group, class: tone },
     h('div.emblem', {}, icon(tone)),
-    h('div.message', {}, h('h2', {}, headline), h('p', {}, detail), group?.waiting && remedy(`Waiting: ${group.waiting}`)),
-    next && h('div.next', {}, buttonFor(next, self) || [note(`${next.purpose}, run on ${next.on}:`), command(next.command, next.on)]));
+    h('div.message', {}, h('h2', {}, headline), h('p', {}, detail), waiting && remedy(`Waiting: ${waiting}`)),
+    next && h('div.next', {}, buttonFor(group, next, self) || [note(`${next.purpose}, run on ${next.on}:`), command(next.command, next.on)]));
 }
 
 function alertsCard({ observed, problem, now }) {
@@ -67,21 +62,26 @@ function alertsCard({ observed, problem, now }) {
       alert.command && h('div.remedy', {}, command(alert.command, alert.appliance))))));
 }
 
+/** Those whose replication needs attention come first, and then the fullest. */
+function volumesCard({ groups, now }) {
+  const used = ({ usage }) => (usage?.totalBytes > 0 ? usage.usedBytes / usage.totalBytes : 0);
+  const all = groups.flatMap(group => group.volumes).sort((x, y) => byUrgency(replicationOf(x), replicationOf(y)) || used(y) - used(x));
+  return all.length > 0 && card('Volumes', all.length > VOLUMES_SHOWN && muted(`${VOLUMES_SHOWN} of ${all.length}`),
+    h('ul.rows', {}, all.slice(0, VOLUMES_SHOWN).map(volume => volumeSummary(volume, now))));
+}
+
 function groupSection(group, cluster) {
   const link = (page, total, noun) => h('a', { href: `#${page}`, onclick: () => setFilter(page, `group:${group.name}`) }, icon(page), count(total, noun));
-  const volumes = group.volumes.map(volume => ({ volume, ...replicationOf(volume) })).sort(byUrgency).slice(0, VOLUMES_SHOWN);
   return h('section.group', { key: group.name },
     h('header', {},
       h('h2', {}, `Group ${group.name}`),
-      h('span.tag', { title: `The state on ${cluster.self}` }, words(group.state)),
+      h('span.tag', { title: `The state on ${cluster.self}` }, group.moved ? 'Moved' : words(group.state)),
       h('div.links', {},
         link('volumes', group.volumes.length, 'volume'), link('shares', group.shares.length, 'share'),
         link('targets', group.targets.length, 'target'), link('services', group.services.length, 'job'))),
     h('div.columns', {},
       readinessCard(group, cluster),
       h('div.stack', {},
-        card('Volumes', group.volumes.length > VOLUMES_SHOWN && muted(`${VOLUMES_SHOWN} of ${group.volumes.length}`),
-          volumes.length > 0 ? h('ul.rows', {}, volumes.map(({ volume }) => volumeSummary(volume, cluster.now))) : empty('No volumes')),
         protectionCard(group, cluster),
         card('Failover addresses', muted(`Home: ${group.home}`), h('ul.rows', {}, group.definition.interfaces.map(failoverInterface))))),
     group.latest && !group.operation && operationCard(group, cluster));

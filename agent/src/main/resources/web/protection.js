@@ -1,8 +1,10 @@
 // A group's standby and spares, automatic failover, drills and units.
 
 import { h } from './dom.js';
-import { ago, words } from './format.js';
+import { ago } from './format.js';
 import { badge, card, note } from './widgets.js';
+
+const DRILLS = { DONE: ['ok', 'Passed'], RUNNING: ['busy', 'Running'], FAILED: ['warning', 'Failed'], INTERRUPTED: ['neutral', 'Interrupted'] };
 
 /** The active appliance and its standby. The other members are spares. */
 export function replicaHolders({ members, replicas }) {
@@ -20,7 +22,7 @@ export function protectionCard({ definition, active, reasons, drill, servedHere 
     definition.tiebreaker && row('Tie-breaker', 'neutral', `//${definition.tiebreaker.host}/${definition.tiebreaker.share}`),
     stopped ? row('Automatic failover', 'critical', stopped.code === 'AUTO-FAILOVER-STOPPED' ? 'Stopped' : 'Unavailable', stopped.text)
       : row('Automatic failover', 'neutral', definition.autoFailover ? 'On' : 'Off'),
-    drill ? row('Drill', drill.outcome === 'PASSED' ? 'ok' : 'warning', words(drill.outcome), `${ago(drill.started, now)} on ${drill.appliance}`)
+    drill ? row('Drill', ...DRILLS[drill.state], `${ago(drill.started, now)} on ${drill.appliance}`)
       : row('Drill', 'neutral', definition.drills ? 'Scheduled' : 'Not scheduled', definition.drills && `Runs on the standby at ${definition.drills.schedule}`),
     (definition.units ?? []).map(unit => unknown ? row(unit, 'neutral', 'Unknown here')
       : row(unit, offline(unit) ? 'critical' : 'ok', offline(unit) ? 'Not running' : 'Running'))));

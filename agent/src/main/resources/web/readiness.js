@@ -24,7 +24,7 @@ export function readinessCard(group, cluster) {
       : reasons.length > 0 && reasonList(reasons),
     reasons.length === 0 && (group.readiness ? withoutFindings(group, cluster) : empty(`There is no current check. ${problem ?? ''}`)),
     h('footer', {},
-      group.readiness && `Checked on ${self} ${ago(observed.at, now)}.`,
+      group.readiness && observed && `Checked on ${self} ${ago(observed.at, now)}.`,
       group.servedHere && ' Only a standby can confirm that it is ready to take over.'));
 }
 

@@ -7,17 +7,18 @@ import { span } from './format.js';
 import { icon } from './icons.js';
 
 /** @typedef {{ name: string, kind: string, volume: string, path: string, destination: string, schedule: string, enabled: boolean,
- *   since: string }} Service */
+ *   since: string, retention: { count: number, days: number } }} Service */
 /** @typedef {{ group: string, service: Service, state: string, runs: { outcome: string, text: string }[], lastSuccess?: string,
  *   overdueAt?: string }} View */
-/** @typedef {Service & { group: string, view?: View, current: boolean }} Job */
-/** @typedef {{ group: string, volume: string, name: string, takenAt: string, origin: string, service?: string,
+/** @typedef {Service & { group: string, view?: View, current: boolean, takesImages: boolean }} Job */
+/** @typedef {{ group: string, volume: string, name: string, id: string, takenAt: string, origin: string, service?: string,
  *   appliance?: string, mountedAt?: string }} Snapshot */
-/** @typedef {{ id: string, group: string, kind: string, started: string }} Operation */
+/** @typedef {{ id: string, group: string, kind: string, state: string, started: string, ended?: string,
+ *   claim: { appliance: string } }} Operation */
 /** @typedef {{ appliance: string, url: string, age?: number, error: string, revision: number, services: View[] }} Report */
 /** @typedef {{ name: string, uid: number, primaryGroup: string, groups: Record<string, number> }} User */
 /** @typedef {{ name: string, active: string | null, state: string, operation?: object, addresses: string[], services: Service[],
- *   volumes: { name: string }[], definition: { version: number, members: string[], users?: User[] } }} Group */
+ *   volumes: { name: string, fileSystem: string, mirror?: { sync: string, since?: string } }[], definition: { version: number, members: string[], users?: User[] } }} Group */
 /** @typedef {{ self: string, groups: Group[], now: number, reports: Report[], isDown: (name: string) => boolean }} Cluster */
 
 /** Longer than the interval at which the agent asks while no page is open. */
@@ -47,31 +48,48 @@ export function ageNotices(cluster, names = cluster.groups.flatMap(group => grou
  * @returns {Job[]}
  */
 export function jobsOf(cluster) {
-  return cluster.groups.flatMap(({ name, active, services }) => {
+  return cluster.groups.flatMap(({ name, active, services, volumes }) => {
     const report = cluster.reports.find(each => each.appliance === active);
     return services.map(service => ({
       ...service, group: name, current: report !== undefined && isCurrent(report, cluster),
+      takesImages: service.kind === 'SNAP' && volumes.some(volume => volume.name === service.volume && ['EXT4', 'XFS'].includes(volume.fileSystem)),
       view: report?.services.find(view => view.group === name && view.service.name === service.name),
     }));
   });
 }
 
+/** @param {Job} job */
+export function retentionOf({ retention: { count, days }, takesImages }) {
+  const limits = [count > 0 && `at most ${count}${takesImages ? ' on each appliance' : ''}`, days > 0 && `none older than ${days} days`].filter(Boolean);
+  return limits.length > 0 && `Keeps ${limits.join(', ')}`;
+}
+
 /**
- * The history and the snapshots of all members, as a resource of api.js.
+ * The history, as a resource of api.js.
+ * @param {Cluster} cluster
+ * @returns {{ data?: Operation[], error?: string }}
+ */
+export function historyOf(cluster) {
+  const { reports, groups, self } = cluster;
+  // Asking for the lists makes the agent notice that its history has changed.
+  listsOf(cluster);
+  return resource('history', 30000, JSON.stringify([reports.find(report => report.appliance === self)?.revision, groups.map(group => group.operation)]));
+}
+
+/**
+ * The snapshots of all members, as a resource of api.js.
  * @param {Cluster} cluster
  */
 export function listsOf({ reports, groups }) {
-  /** @type {{ data?: Record<string, { history: Operation[], snapshots: Snapshot[], problems: string[] }>, error?: string }} */
+  /** @type {{ data?: Record<string, { snapshots: Snapshot[], problems: string[] }>, error?: string }} */
   const { data, error } = resource('cluster/lists', 30000, reports.map(report => report.revision).join());
   const members = Object.entries(data ?? {});
-  const history = members.flatMap(([member, lists]) => lists.history.map(operation => ({ ...operation, member, key: `${operation.id} ${operation.started}` })));
   // What is stored on a volume is also in the last report of a former active appliance.
   const snapshots = members.flatMap(([member, lists]) => lists.snapshots
     .filter(snapshot => groups.some(group => group.name === snapshot.group && (snapshot.appliance || group.active === member))));
   return {
     error,
     data: data && {
-      history: [...new Map(history.map(operation => [operation.key, operation])).values()],
       snapshots,
       complete: groups.every(group => group.definition.members.every(member => data[member]?.problems.length === 0)),
       problems: members.flatMap(([member, lists]) => lists.problems.map(problem => `On ${member}: ${problem}`)),

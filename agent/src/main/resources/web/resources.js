@@ -4,10 +4,10 @@ import { h } from './dom.js';
 import { ago, size, utc, words } from './format.js';
 import { pagedList, table } from './list.js';
 import { mountLines } from './mounts.js';
-import { ageNotices, jobsOf } from './reports.js';
+import { ageNotices, jobsOf, retentionOf } from './reports.js';
 import { namesIn, reachView } from './rights.js';
-import { actionsColumn, creationBar, jobButtons, shareButtons, targetButtons } from './storage.js';
-import { badge, empty, muted, note } from './widgets.js';
+import { actionsColumn, creationBar, jobButtons, nothingYet, shareButtons, targetButtons } from './storage.js';
+import { badge, muted, note } from './widgets.js';
 
 const SERVICE_STATES = {
   WAITING: { tone: 'ok', label: 'Scheduled' },
@@ -24,7 +24,7 @@ const rowsOf = (groups, field) => groups.flatMap(group => group[field].map(row =
   .sort((x, y) => collator.compare(x.group, y.group) || collator.compare(x.name, y.name));
 const collator = new Intl.Collator('en', { numeric: true });
 const keyOf = row => `${row.group} ${row.protocol} ${row.name}`;
-const none = (noun, subcommand) => empty(`No ${noun} exist. To add one, see: `, h('code', {}, `sfo ${subcommand} create --help`));
+const none = (noun, subcommand) => nothingYet(`No ${noun} exist.`, subcommand);
 
 /** These lists show definitions. A resource that the active appliance cannot serve is named in a reason. */
 function outages(groups) {
@@ -87,7 +87,7 @@ export function servicesPage(cluster) {
       Service: service => [h('strong', {}, service.name),
         note(`${words(service.kind)} of ${service.group}/${service.volume}${service.destination ? ` to ${service.destination}` : ''}`)],
       State: ({ view, current }) => badge(SERVICE_STATES[current && view?.state] ?? { tone: 'neutral', label: 'Unknown' }),
-      Schedule: service => [h('code', {}, service.schedule), ' ', muted(service.zone), service.view?.next && note(`Next: ${utc(service.view.next)}`)],
+      Schedule: service => [h('code', {}, service.schedule), ' ', muted(service.zone), note(retentionOf(service)), service.view?.next && note(`Next: ${utc(service.view.next)}`)],
       'Last run': ({ view }) => lastRun(view?.runs[0], now),
       ...actionsColumn(jobButtons, cluster),
     }, keyOf),

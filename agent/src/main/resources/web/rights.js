@@ -40,6 +40,8 @@ function userFields(share) {
   const named = Boolean(write ?? read) && !write?.split(',').includes('*');
   const smb = (/** @type {Values} */ values) => (share?.protocol.toLowerCase() ?? values.protocol) === 'smb';
   const naming = (/** @type {Values} */ values) => smb(values) && values.users === 'named';
+  // Sending only a change leaves alone what another administrator has set meanwhile.
+  const ifChanged = share && ['users', 'write', 'read', 'access'];
   return [
     {
       name: 'users', label: 'Who can use it', required: true, when: smb, ifChanged: true,
@@ -55,11 +57,11 @@ function userFields(share) {
         ...(value !== 'named' && (share ? named : value === 'all') && (value === 'all' && access === 'read-only' ? { write: '', read: '*' } : { write: '*', read: '' })),
       }),
     },
-    { name: 'write', label: 'Can write', initial: named && !share?.readOnly ? namesIn(write) : '', hint: `${NAMES}, such as @sales, ann`, when: naming },
-    { name: 'read', label: 'Can only read', initial: named && share?.readOnly ? namesIn([write, read].filter(Boolean).join()) : namesIn(read), hint: `${NAMES}, or * for every user`, when: naming },
+    { name: 'write', label: 'Can write', initial: named && !share?.readOnly ? namesIn(write) : '', hint: `${NAMES}, such as @sales, ann`, when: naming, ifChanged },
+    { name: 'read', label: 'Can only read', initial: named && share?.readOnly ? namesIn([write, read].filter(Boolean).join()) : namesIn(read), hint: `${NAMES}, or * for every user`, when: naming, ifChanged },
     {
       name: 'access', label: 'Access', choices: { 'read-write': 'Read and write', 'read-only': 'Read only' },
-      initial: share?.readOnly ? 'read-only' : 'read-write', when: values => !naming(values),
+      initial: share?.readOnly ? 'read-only' : 'read-write', when: values => !naming(values), ifChanged,
     },
   ];
 }
@@ -88,12 +90,18 @@ export function rightsFields(share) {
   ];
 }
 
-/** @type {Field[]} */
-export const TARGET_AUDIENCE = [
-  audience('audience', 'listed', () => true),
-  { name: 'clients', label: 'Clients', hint: ADDRESSES, when: values => values.audience === 'listed' },
-  { name: 'initiators', label: 'Initiators', hint: 'Their IQNs. Name clients, initiators or both.', when: values => values.audience === 'listed' },
-];
+/**
+ * @param {{ clients: string[], initiators: string[] }} [target] absent for a new target
+ * @returns {Field[]}
+ */
+export function targetAudience(target) {
+  const when = (/** @type {Values} */ values) => values.audience === 'listed';
+  return [
+    { ...audience('audience', target && target.clients.length + target.initiators.length === 0 ? 'everyone' : 'listed', () => true), ifChanged: false },
+    { name: 'clients', label: 'Clients', initial: target?.clients.join(', '), hint: ADDRESSES, when },
+    { name: 'initiators', label: 'Initiators', initial: target?.initiators.join(', '), hint: 'Their IQNs. Name either clients or initiators.', when },
+  ];
+}
 
 /**
  * @param {Entrance} entrance

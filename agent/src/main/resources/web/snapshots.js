@@ -6,8 +6,8 @@ import { h } from './dom.js';
 import { ago, utc } from './format.js';
 import { icon } from './icons.js';
 import { pagedList, table } from './list.js';
-import { ageNotices, jobsOf, listsOf } from './reports.js';
-import { actionsColumn, creationBar, destroyButton } from './storage.js';
+import { ageNotices, jobsOf, listsOf, retentionOf } from './reports.js';
+import { actionsColumn, creationBar, destroyButton, nothingYet } from './storage.js';
 import { badge, card, empty, muted, note } from './widgets.js';
 
 /** @typedef {import('./reports.js').View} View */
@@ -28,8 +28,8 @@ export function snapshotsPage(cluster) {
     [error, ...data?.problems ?? []].map(problem => problem && h('p.notice.warning', {}, icon('warning'), problem)),
     snapshotsCard(data?.snapshots ?? [], Boolean(data?.complete), cluster),
     h('div.stack.aligned', {},
-      jobsCard('Off-site copies', jobs.filter(job => job.kind === 'SYNC'), cluster.now),
-      jobsCard('Snapshot schedules', jobs.filter(job => job.kind === 'SNAP'), cluster.now)));
+      jobsCard('Off-site copies', jobs.filter(job => job.kind === 'SYNC'), cluster.now, empty('None are scheduled. To add one, see: ', h('code', {}, 'sfo auto create --help'))),
+      jobsCard('Snapshot schedules', jobs.filter(job => job.kind === 'SNAP'), cluster.now, empty('None are scheduled. See the page ', h('a', { href: '#services' }, 'Jobs'), '.'))));
 }
 
 /**
@@ -46,19 +46,20 @@ function snapshotButtons(snapshot, cluster) {
  * @param {string} title
  * @param {Job[]} jobs
  * @param {number} now
+ * @param {unknown} none
  */
-function jobsCard(title, jobs, now) {
+function jobsCard(title, jobs, now, none) {
   /** @type {Record<string, (job: Job) => unknown>} */
   const columns = {
     Service: job => [h('strong', {}, job.name),
       note(`${job.group}/${job.volume}${job.path && `/${job.path}`}${job.destination && ` to ${job.destination}`}`)],
     Newest: ({ view }) => (view?.lastSuccess ? age(view.lastSuccess, now) : muted(view?.overdueAt || view?.state === 'DISABLED' ? 'None recorded' : 'Unknown')),
     State: job => [badge(stateOf(job, now)), note(lastFailure(job.view)?.text)],
-    Schedule: job => h('code', {}, job.schedule),
+    Schedule: job => [h('code', {}, job.schedule), note(retentionOf(job))],
   };
   return card(title, null, jobs.length > 0
     ? table(columns, (/** @type {Job} */ job) => `${job.group}/${job.name}`)(jobs)
-    : empty('None are scheduled. To add one, see: ', h('code', {}, 'sfo auto create --help')));
+    : none);
 }
 
 /** @param {View} [view] */
@@ -79,7 +80,7 @@ function stateOf({ enabled, since, current, view }, now) {
   if (view.state !== 'WAITING') return { tone: 'warning', label: 'Suspended' };
   if (lastFailure(view)) return { tone: 'warning', label: 'Last run failed' };
   if (!view.lastSuccess) return { tone: 'neutral', label: 'Not run yet' };
-  return Date.parse(view.lastSuccess) < Date.parse(since) ? { tone: 'neutral', label: 'Rescheduled' } : { tone: 'ok', label: 'On time' };
+  return Date.parse(view.lastSuccess) < Date.parse(since) ? { tone: 'neutral', label: 'Scheduled' } : { tone: 'ok', label: 'On time' };
 }
 
 /**
@@ -101,7 +102,7 @@ function snapshotsCard(snapshots, complete, cluster) {
     noun: 'snapshots',
     rows: snapshots.sort((x, y) => Date.parse(y.takenAt) - Date.parse(x.takenAt)),
     text: identify,
-    none: complete ? empty('No snapshots were found. To take one, see: ', h('code', {}, 'sfo snapshot create --help')) : empty('The snapshots are not known.'),
+    none: complete ? nothingYet('No snapshots were found.', 'snapshot') : empty('The snapshots are not known.'),
     render: table(columns, identify),
   }));
 }

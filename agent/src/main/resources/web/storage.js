@@ -5,8 +5,8 @@ import { resource } from './api.js';
 import { ask } from './confirm.js';
 import { h } from './dom.js';
 import { size } from './format.js';
-import { rightsFields, TARGET_AUDIENCE } from './rights.js';
-import { muted } from './widgets.js';
+import { rightsFields, targetAudience } from './rights.js';
+import { empty, muted } from './widgets.js';
 
 /** @typedef {import('./fields.js').Field} Field */
 /** @typedef {import('./reports.js').Cluster} Cluster */
@@ -14,13 +14,15 @@ import { muted } from './widgets.js';
 /** @typedef {import('./reports.js').User} User */
 /** @typedef {{ group: string, name: string }} Item */
 /** @typedef {Item & { protocol: string, readOnly: boolean, guest: boolean, clients: string[], options: Record<string, string> }} Share */
-/** @typedef {Item & { volume: string }} Snapshot */
+/** @typedef {Item & { volume: string, id: string }} Snapshot */
 
 export const storageEnabled = () => Boolean(resource('actions', 10000).data?.storageEnabled);
 
 const NAME = { name: 'name', label: 'Name', required: true };
 const PLAIN_NAME = { ...NAME, hint: 'Lower-case letters, digits, "-" and "_"' };
 const GROUPS = { name: 'groups', label: 'Unix groups', hint: 'Such as sales, staff. A new group is created. A share names a group as @sales.' };
+const SCHEDULE = { name: 'schedule', label: 'Schedule', required: true, hint: '@hourly, @daily, @weekly, @monthly, or cron fields such as 0 3 * * *' };
+const KEEP = { name: 'keep', label: 'Snapshots to keep', attributes: { inputmode: 'numeric' } };
 const SECRET = { required: true, attributes: { type: 'password', autocomplete: 'new-password' } };
 const PASSWORDS = [{ ...SECRET, name: 'password', label: 'Password' }, { ...SECRET, name: 'repeated', label: 'Repeat the password', repeats: 'password' }];
 
@@ -38,14 +40,14 @@ const CREATIONS = {
     PLAIN_NAME,
     volume,
     { name: 'size', label: 'Size of the LUN', required: true, hint: 'Such as 100G. The space is reserved at once.' },
-    ...TARGET_AUDIENCE,
+    ...targetAudience(),
   ]],
   'snapshot-create': ['Take a snapshot', volume => [PLAIN_NAME, volume]],
   'auto-create': ['Schedule snapshots', volume => [
     PLAIN_NAME,
     volume,
-    { name: 'schedule', label: 'Schedule', initial: '@daily', required: true, hint: '@hourly, @daily, @weekly, @monthly, or cron fields such as 0 3 * * *' },
-    { name: 'keep', label: 'Snapshots to keep', initial: '14', required: true, attributes: { inputmode: 'numeric' } },
+    { ...SCHEDULE, initial: '@daily' },
+    { ...KEEP, initial: '14', required: true },
   ]],
 };
 
@@ -55,6 +57,13 @@ const CREATIONS = {
  * @param {Cluster} cluster
  */
 const isChangeable = ({ active, operation, definition }, { self, isDown }) => active !== null && !isDown(active) && !operation && definition.members.includes(self);
+
+/**
+ * What an empty list says. It names the command only if the page has no button for it.
+ * @param {string} text
+ * @param {string} subcommand
+ */
+export const nothingYet = (text, subcommand) => empty(text, !storageEnabled() && [' To add one, see: ', h('code', {}, `sfo ${subcommand} create --help`)]);
 
 /**
  * The bar above a list, with a button for each group.
@@ -121,20 +130,41 @@ function groupsField({ groups, primaryGroup }) {
 export const userButtons = (user, cluster) => buttons(cluster, user, `user ${user.name}`, {},
   [['Change groups', 'user-set', [groupsField(user)]], ['Set password', 'user-passwd', PASSWORDS], ['Remove', 'user-remove']]);
 
-/** @type {(target: Item & { luns: { number: number, bytes: number }[] }, cluster: Cluster) => unknown} */
+/** @type {(target: Item & { clients: string[], initiators: string[], luns: { number: number, bytes: number }[] }, cluster: Cluster) => unknown} */
 export const targetButtons = (target, cluster) => buttons(cluster, target, `target ${target.name}`, {}, [['Grow a LUN', 'target-grow', [
   { name: 'lun', label: 'LUN', choices: Object.fromEntries(target.luns.map(lun => [lun.number, `${lun.number} (${size(lun.bytes)})`])) },
   { name: 'size', label: 'New size', required: true, hint: 'Such as 200G' },
-]]]);
+]], ['Change', 'target-set', targetAudience(target)], ['Remove', 'target-destroy']]);
 
-/** @type {(job: Item & { enabled: boolean }, cluster: Cluster) => unknown} */
+/**
+ * @param {import('./reports.js').Job} job
+ * @returns {Field[]}
+ */
+function jobFields({ kind, schedule, retention: { count, days } }) {
+  // The command replaces both limits together.
+  const ifChanged = ['keep', 'keep-days'];
+  return [
+    { ...SCHEDULE, initial: schedule, ifChanged: true },
+    ...kind === 'SNAP' || count + days > 0 ? [
+      { ...KEEP, initial: String(count || ''), ifChanged },
+      { ...KEEP, name: 'keep-days', label: 'Days to keep them', initial: String(days || ''), hint: 'Set one limit or both.', ifChanged },
+    ] : [],
+  ];
+}
+
+/** @type {(job: import('./reports.js').Job, cluster: Cluster) => unknown} */
 export const jobButtons = (job, cluster) => buttons(cluster, job, `job ${job.name}`, {},
-  [['Run now', 'auto-run'], job.enabled ? ['Pause', 'auto-disable'] : ['Resume', 'auto-enable']]);
+  [['Run now', 'auto-run'], job.enabled ? ['Pause', 'auto-disable'] : ['Resume', 'auto-enable'],
+    ['Change', 'auto-set', jobFields(job)], ['Remove', 'auto-destroy']]);
 
 /** @type {(snapshot: Snapshot, cluster: Cluster) => unknown} */
-export const destroyButton = (snapshot, cluster) => buttons(cluster, snapshot, `snapshot ${snapshot.name}`, { volume: snapshot.volume }, [['Destroy', 'snapshot-destroy']]);
+export const destroyButton = (snapshot, cluster) => buttons(cluster, snapshot, `snapshot ${snapshot.name}`, { name: snapshot.id, volume: snapshot.volume }, [['Destroy', 'snapshot-destroy']]);
 
 /** @type {(snapshot: Snapshot, path: string, cluster: Cluster) => unknown} */
-export const restoreButton = (snapshot, path, cluster) => buttons(cluster, snapshot, path, { volume: snapshot.volume, path }, [['Restore', 'snapshot-restore', [
-  { name: 'to', label: 'Restore to another path (optional)', hint: `Such as ${path}.restored. If empty, the current version is saved and then replaced.` },
+export const restoreButton = (snapshot, path, cluster) => buttons(cluster, snapshot, path, { name: snapshot.id, volume: snapshot.volume, path }, [['Restore', 'snapshot-restore', [
+  {
+    name: 'to', label: 'Restore as (optional)',
+    hint: `A name in the same directory, such as old-${path.split('/').at(-1)}. If empty, the current version is saved and then replaced.`,
+    sends: name => ({ to: name.trim() && path.replace(/[^/]*$/, '') + name.trim() }),
+  },
 ]]]);

@@ -2,20 +2,12 @@
 
 import { h, redraw } from './dom.js';
 import { icon } from './icons.js';
+import { storage } from './stored.js';
 
 const THEMES = ['auto', 'light', 'dark'];
 const KEY = 'sfo-theme';
 const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 let theme = THEMES.find(name => name === storage()?.getItem(KEY)) ?? 'auto';
-
-/** Null if the browser blocks storage. The choice then lasts until the page is reloaded. */
-function storage() {
-  try {
-    return localStorage;
-  } catch {
-    return null;
-  }
-}
 
 function apply() {
   document.documentElement.classList.toggle('dark', theme === 'dark' || (theme === 'auto' && prefersDark.matches));

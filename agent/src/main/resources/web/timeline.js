@@ -11,6 +11,7 @@ const STEPS = {
   running: ['busy', 'busy'],
   undoing: ['busy', 'busy'],
   done: ['ok', 'ok'],
+  skipped: ['neutral', 'waiting'],
   undone: ['neutral', 'undone'],
   failed: ['critical', 'critical'],
   open: ['critical', 'warning'],
@@ -18,45 +19,39 @@ const STEPS = {
 const STEPS_SHOWN = 12;
 const FINDINGS = { SILENT: 'no response', PROVES_NOTHING: 'inconclusive' };
 
-/** An undo or a move continues the operation that brought the group here: its kind is then "failover, undo". */
-const handsOver = operation => operation.kind.includes(',');
-
-export const titleOf = operation => words(operation.kind.replace(', ', ', then ').replaceAll('-', ' '));
+export const titleOf = operation => words(operation.kind.replaceAll('-', ' '));
 
 export function outcomeOf(operation) {
   const failed = operation.steps.some(step => step.state === 'failed');
   switch (operation.state) {
     case 'DONE': return failed ? { tone: 'warning', label: 'Completed with failures' } : { tone: 'ok', label: 'Completed' };
-    case 'UNDONE':
-      if (operation.moved) return { tone: 'ok', label: 'Moved' };
-      if (handsOver(operation)) return { tone: 'neutral', label: 'Released' };
-      return { tone: 'warning', label: 'Rolled back' };
+    case 'UNDONE': return { tone: 'warning', label: 'Rolled back' };
     case 'FAILED': case 'INTERRUPTED': return { tone: 'critical', label: words(operation.state) };
     case 'NEEDS_ATTENTION': return { tone: 'critical', label: 'Needs attention' };
+    case 'UNDOING': return { tone: 'busy', label: 'Running' };
     default: return { tone: 'busy', label: words(operation.state) };
   }
 }
 
-/** Empty after a handover, because the interval then includes all the time that the group was served. */
 export function durationOf(operation, now) {
-  if (handsOver(operation)) return '';
   return duration(Math.max(0, (operation.ended ? Date.parse(operation.ended) : now) - Date.parse(operation.started)));
 }
 
 export function timeline(operation) {
   const { steps, dossier } = operation;
-  const reverting = ['UNDOING', 'ROLLING_BACK'].includes(operation.state);
+  const reverting = operation.state === 'ROLLING_BACK';
   const finished = steps.filter(step => step.state === (reverting ? 'undone' : 'done')).length;
   const longest = steps.reduce((most, step) => Math.max(most, step.millis), 1);
-  const phases = [...new Set(steps.map(step => step.phase))];
+  // A move passes through each phase twice, once on each appliance.
+  const phases = Object.values(Object.groupBy(steps, step => `${step.phase} ${step.id.startsWith(`${operation.claim.appliance}/`)}`));
   return h('div.timeline', {},
-    h('p.muted', {}, `Started ${utc(operation.started)} by ${operation.operator}`),
+    h('p.muted', {}, `Started ${utc(operation.started)} by ${operation.operator}${operation.appliance ? `; it ran on ${operation.appliance}` : ''}`),
     operation.reason && h('blockquote', {}, operation.reason),
-    !operation.ended && h('div.progress', {},
+    !operation.ended && steps.length > 0 && h('div.progress', {},
       meter('Steps', finished / Math.max(1, steps.length), 'busy'),
       note(`${finished} of ${count(steps.length, 'step')} ${reverting ? 'reverted' : 'done'}`)),
     operation.openItems.map(item => h('p.notice.critical', {}, icon('critical'), `Unresolved: ${item}`)),
-    h('ol.phases', {}, phases.map(name => phase(name, steps.filter(step => step.phase === name), longest))),
+    h('ol.phases', {}, phases.map(some => phase(some, longest))),
     dossier && h('details', {},
       h('summary', {}, `Liveness report for ${dossier.appliance}: ${dossier.verdict.toLowerCase()}`),
       h('ul.evidence', {}, dossier.evidence.map(({ channel, finding, detail }) => h('li', {},
@@ -64,13 +59,13 @@ export function timeline(operation) {
 }
 
 /** In a long phase, steps that are running or have failed stay visible, and the others are folded. */
-function phase(name, steps, longest) {
+function phase(steps, longest) {
   const notable = step => !['waiting', 'done', 'undone'].includes(step.state);
   const shown = steps.length <= STEPS_SHOWN ? steps : steps.filter(notable).slice(0, STEPS_SHOWN);
   const folded = steps.filter(step => !shown.includes(step));
   const list = some => h('ol', {}, some.map(step => stepLine(step, longest)));
-  return h('li', { key: name },
-    h('h4', {}, words(name)),
+  return h('li', { key: steps[0].id },
+    h('h4', {}, words(steps[0].phase)),
     h('div', {}, list(shown), folded.length > 0 && h('details', {},
       h('summary', {}, `${count(folded.length, shown.length > 0 ? 'other step' : 'step')}, ${folded.filter(step => step.state === 'done').length} done`),
       list(folded))));

@@ -25,8 +25,8 @@ export function volumesPage(cluster) {
 
 /** The short form for a group's summary. */
 export function volumeSummary(volume, now) {
-  return h('li', { key: volume.name },
-    h('div.spread', {}, h('div', {}, h('strong', {}, volume.name), note(describe(volume))), badge(replicationOf(volume))),
+  return h('li', { key: `${volume.group}/${volume.name}` },
+    h('div.spread', {}, h('div', {}, h('strong', {}, `${volume.group}/${volume.name}`), note(describe(volume))), badge(replicationOf(volume))),
     progress(volume, now),
     volume.usage && usage(volume));
 }

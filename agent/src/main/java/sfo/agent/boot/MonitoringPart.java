@@ -10,11 +10,11 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.cli.ReadOnlyCommands;
+import sfo.agent.history.History;
 import sfo.agent.join.Renewals;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.monitor.ActionLog;
 import sfo.agent.monitor.ClusterView;
-import sfo.agent.monitor.CommandLog;
 import sfo.agent.monitor.Monitor;
 import sfo.agent.monitor.SettingsSync;
 import sfo.agent.operations.MonitoringOperations;
@@ -36,7 +36,7 @@ final class MonitoringPart implements Part {
     private final Monitor monitor;
     private final SettingsSync sync;
     private final ActionLog actionLog;
-    private final CommandLog commands;
+    private final History history;
     private final Function<AgentContext, Supplier<Operations>> operations;
     private Optional<WebServer> server = Optional.empty();
     private Optional<RemoteDashboard> remote = Optional.empty();
@@ -46,12 +46,12 @@ final class MonitoringPart implements Part {
             Monitor monitor,
             SettingsSync sync,
             ActionLog actionLog,
-            CommandLog commands,
+            History history,
             Function<AgentContext, Supplier<Operations>> operations) {
         this.monitor = monitor;
         this.sync = sync;
         this.actionLog = actionLog;
-        this.commands = commands;
+        this.history = history;
         this.operations = operations;
     }
 
@@ -132,6 +132,6 @@ final class MonitoringPart implements Part {
         server.ifPresent(WebServer::close);
         cluster.ifPresent(ClusterView::close);
         monitor.close();
-        commands.close();
+        history.close();
     }
 }

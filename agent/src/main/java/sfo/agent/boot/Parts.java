@@ -7,8 +7,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import sfo.agent.control.ControlPart;
 import sfo.agent.group.GroupsPart;
+import sfo.agent.history.History;
 import sfo.agent.monitor.ActionLog;
-import sfo.agent.monitor.CommandLog;
 import sfo.agent.monitor.Monitor;
 import sfo.agent.monitor.SettingsSync;
 import sfo.agent.operations.Operations;
@@ -30,17 +30,17 @@ final class Parts {
 
     static List<Part> of(Settings settings) {
         Host host = host(settings);
-        GroupsPart groups = new GroupsPart(host);
+        History history = new History(settings.appliance(), settings.data());
+        GroupsPart groups = new GroupsPart(host, history);
         JoinPart join = new JoinPart();
-        CommandLog commands = new CommandLog(settings.data());
-        Monitor monitor = new Monitor(settings, commands);
+        Monitor monitor = new Monitor(settings, history);
         SettingsSync sync = new SettingsSync(settings.data());
-        ActionLog actions = new ActionLog(settings.data());
+        ActionLog actions = new ActionLog(settings.data(), history);
         // All parts share one Operations instance, because it tracks the operations in progress.
         Map<AgentContext, Operations> shared = new HashMap<>();
         Function<AgentContext, Supplier<Operations>> operations = agent -> {
             Operations local = shared.computeIfAbsent(
-                    agent, own -> LocalOperations.of(own, groups, join.service(), monitor, sync, actions, commands));
+                    agent, own -> LocalOperations.of(own, groups, join.service(), monitor, sync, actions));
             return () -> {
                 groups.registry();
                 return local;
@@ -51,7 +51,7 @@ final class Parts {
                 join,
                 new ControlPart(operations),
                 new LogLimitPart(host),
-                new MonitoringPart(monitor, sync, actions, commands, operations),
+                new MonitoringPart(monitor, sync, actions, history, operations),
                 new ShutdownHandover(host, operations));
     }
 

@@ -23,7 +23,7 @@ public record CapturedCommand(Answer answer, String output) {
 
     /**
      * Blocks until the command ends, or the limit is reached. The command cannot prompt or read files. If it is forwarded
-     * to the active appliance, its answer has only an exit code and a text.
+     * to the active appliance, its answer has only an exit code, a text and the invalid argument.
      *
      * @param password what the command reads for {@code --password -}
      */
@@ -45,7 +45,10 @@ public record CapturedCommand(Answer answer, String output) {
         try {
             ExitCode exit = CommandRunner.exitCode(CommandForwarder.run(arguments, session));
             String output = console.out.toString() + console.err;
-            return new CapturedCommand(session.answer().orElseGet(() -> Answer.of(exit, output)), output);
+            return new CapturedCommand(
+                    session.answer()
+                            .orElseGet(() -> new Answer(exit, output, List.of(), Optional.empty(), session.problem())),
+                    output);
         } catch (Console.Gone e) {
             String text = "The command did not finish in time. Try again.";
             return new CapturedCommand(Answer.of(ExitCode.BUSY, text), text);

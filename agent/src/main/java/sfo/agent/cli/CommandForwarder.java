@@ -117,6 +117,7 @@ public final class CommandForwarder {
                 }
                 for (ForwardedCommand.Event event : next.events()) {
                     if (event.kind() == ForwardedCommand.Kind.EXIT) {
+                        event.problem().ifPresent(session::rejected);
                         return Integer.parseInt(event.text());
                     }
                     reply = show(event);

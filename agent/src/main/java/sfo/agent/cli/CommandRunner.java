@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -26,6 +27,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Problem;
 import sfo.protocol.model.Reason;
 
 /** Entry point of the {@code sfo} command line: parses the arguments, runs the subcommand and reports errors. */
@@ -101,7 +103,13 @@ public final class CommandRunner {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         words.setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
-        words.setParameterExceptionHandler((e, args) -> usage(e, err));
+        words.setParameterExceptionHandler((e, args) -> {
+            if (e.getArgSpec() instanceof CommandLine.Model.OptionSpec option) {
+                session.rejected(new Problem(
+                        option.longestName(), Objects.requireNonNullElse(e.getValue(), ""), Suggestions.explain(e)));
+            }
+            return usage(e, err);
+        });
         List<Console.Gone> left = new ArrayList<>();
         List<Reason> reasons = new ArrayList<>();
         words.setExecutionExceptionHandler((e, line, parsed) -> {
@@ -111,6 +119,7 @@ public final class CommandRunner {
                 return ExitCode.DONE.code();
             }
             reasons.addAll(Invalid.reasons(e));
+            Invalid.problem(e).ifPresent(session::rejected);
             return failed(e, line, err, session);
         });
         int exit = words.execute(said.toArray(new String[0]));
@@ -120,7 +129,8 @@ public final class CommandRunner {
         session.console.out(out.toString());
         if (err.getBuffer().length() > 0) {
             if (json) {
-                session.json(Answer.of(exitCode(exit), err.toString().strip()).besides(reasons));
+                session.json(new Answer(
+                        exitCode(exit), err.toString().strip(), reasons, Optional.empty(), session.problem()));
             } else {
                 session.console.err(err.toString());
             }
@@ -206,8 +216,19 @@ public final class CommandRunner {
                 .orElseGet(() -> wholeTree(factory));
         // An argument that starts with "@", such as a --reason, must not make the agent read a file.
         root.setExpandAtFiles(false);
+        root.registerConverter(Integer.class, CommandRunner::wholeNumber)
+                .registerConverter(int.class, CommandRunner::wholeNumber);
         configure(root, width);
         return root;
+    }
+
+    private static Integer wholeNumber(String text) {
+        try {
+            return Integer.valueOf(text);
+        } catch (NumberFormatException e) {
+            throw new CommandLine.TypeConversionException(
+                    "\"" + text + "\": expected a whole number of at most 9 digits");
+        }
     }
 
     private static CommandLine wholeTree(CommandLine.IFactory factory) {

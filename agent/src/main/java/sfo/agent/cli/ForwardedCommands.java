@@ -78,9 +78,9 @@ public final class ForwardedCommands {
     private void run(String caller, ForwardedConsole console) {
         ForwardedCommand.Start start = console.start;
         int exit = ExitCode.NEEDS_ATTENTION.code();
+        Session session =
+                new Session(console, operations, start.uid(), start.user() + " on " + caller, Clock.systemUTC());
         try {
-            Session session =
-                    new Session(console, operations, start.uid(), start.user() + " on " + caller, Clock.systemUTC());
             Optional<String> refusal = ForwardingRoute.refusal(caller, start.arguments(), session);
             exit = refusal.isPresent()
                     ? CommandForwarder.print(
@@ -94,7 +94,7 @@ public final class ForwardedCommands {
             LOG.error("A command that {} forwarded has failed", caller, e);
             console.err("sfo: internal error in the other agent: " + e + "; see its log\n");
         } finally {
-            console.end(exit);
+            console.end(exit, session.problem());
         }
     }
 }

@@ -21,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.cli.command.Console;
 import sfo.ops.api.Call;
+import sfo.protocol.model.Problem;
 import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.ForwardedCommand.Event;
 import sfo.protocol.peer.ForwardedCommand.Kind;
@@ -93,7 +94,7 @@ final class ForwardedConsole implements Console {
     }
 
     /** Deletes the copies of the operator's files, which may contain secrets, and then reports the exit code. */
-    void end(int exit) {
+    void end(int exit, Optional<Problem> problem) {
         if (Files.exists(copies)) {
             try (Stream<Path> tree = Files.walk(copies)) {
                 for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
@@ -103,7 +104,10 @@ final class ForwardedConsole implements Console {
                 LOG.warn("Cannot remove {}: {}", copies, e.toString());
             }
         }
-        add(Kind.EXIT, String.valueOf(exit));
+        synchronized (this) {
+            events.add(new Event(Kind.EXIT, String.valueOf(exit), problem));
+            notifyAll();
+        }
     }
 
     private synchronized void add(Kind kind, String text) {

@@ -27,12 +27,14 @@ final class RecordedCommand {
             "failover",
             "undo",
             "move",
+            "drill",
             "resume",
             "adopt",
             "check",
             "plan",
             "switch group",
             "snapshot browse",
+            "snapshot restore",
             "alert test",
             "dashboard ca",
             "backup export",
@@ -113,10 +115,7 @@ final class RecordedCommand {
                             Optional.of(session.now()),
                             List.of(),
                             Optional.empty(),
-                            List.of(),
-                            Optional.empty(),
-                            false,
-                            false));
+                            List.of()));
         } catch (Session.NotReady e) {
             LoggerFactory.getLogger(RecordedCommand.class).warn("The history omits \"{}\": {}", line, e.getMessage());
         }

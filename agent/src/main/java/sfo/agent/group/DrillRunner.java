@@ -2,19 +2,23 @@ package sfo.agent.group;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import sfo.agent.failover.StepRunner;
+import sfo.agent.history.History;
 import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.history.HistoryRules;
 import sfo.agent.rules.member.core.Answers;
 import sfo.ops.api.Drills;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Plan;
@@ -22,9 +26,11 @@ import sfo.protocol.plan.Plan;
 /** Runs a drill on this appliance, for an operator or by the schedule. */
 public final class DrillRunner {
     private final StepRunner runner;
+    private final History history;
     private final String self;
 
-    public DrillRunner(StepRunner runner, String self) {
+    public DrillRunner(StepRunner runner, History history, String self) {
+        this.history = history;
         this.runner = runner;
         this.self = self;
     }
@@ -46,7 +52,7 @@ public final class DrillRunner {
     }
 
     /** Runs the drill. The answer's body is a {@link Drill}, unless the drill was refused. */
-    public CompletionStage<Answer> run(GroupViews.Known known, Consumer<Progress> progress) {
+    public CompletionStage<Answer> run(GroupViews.Known known, Requests.Operator by, Consumer<Progress> progress) {
         GroupDefinition group = known.state().definition().orElseThrow();
         Answer preview = preview(known);
         if (preview.exit() != ExitCode.DONE) {
@@ -60,10 +66,15 @@ public final class DrillRunner {
                 self,
                 known.state().claim(),
                 volume -> runner.host().mountPoint(name, volume).toString());
-        return runner.waiting(() -> drills.get()
-                .run(group, plan, DrillRules.untested(group), progress)
-                .map(DrillRunner::answer)
-                .orElseGet(() -> Answers.busy(group.name(), "a drill or a failover")));
+        Instant started = Instant.now();
+        Runnable hide = history.showWhileRunning(HistoryRules.drill(group.name(), by, started, Optional.empty()));
+        return runner.waiting(() -> {
+                    Optional<Drill> report = drills.get().run(group, plan, DrillRules.untested(group), progress);
+                    history.add(List.of(HistoryRules.drill(group.name(), by, started, report)));
+                    return report.map(DrillRunner::answer)
+                            .orElseGet(() -> Answers.busy(group.name(), "a drill or a failover"));
+                })
+                .whenComplete((_, _) -> hide.run());
     }
 
     private static Answer answer(Drill drill) {

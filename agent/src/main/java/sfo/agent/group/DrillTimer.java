@@ -22,6 +22,7 @@ import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 
@@ -95,8 +96,8 @@ final class DrillTimer extends AbstractBehavior<DrillTimer.Command> {
             getContext()
                     .pipeToSelf(
                             known.orTimeout(TICK.toSeconds(), TimeUnit.SECONDS)
-                                    .thenCompose(
-                                            it -> new DrillRunner(around.runner(), around.self()).run(it, step -> {})),
+                                    .thenCompose(it -> new DrillRunner(around.runner(), around.history(), around.self())
+                                            .run(it, new Requests.Operator(0, "agent", "scheduled"), step -> {})),
                             (answer, e) -> new Ended(
                                     due.group(), Optional.ofNullable(answer), e == null ? "" : Failures.why(e)));
         });

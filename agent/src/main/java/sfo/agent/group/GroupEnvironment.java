@@ -10,6 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner;
+import sfo.agent.history.History;
 import sfo.agent.repair.ReplicaRepairs;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.tiebreaker.Tiebreakers;
@@ -42,7 +43,8 @@ public record GroupEnvironment(
         Reserve reserve,
         ReplicaChecksums checksums,
         ReplicaRepairs repairs,
-        Tiebreakers tiebreakers) {
+        Tiebreakers tiebreakers,
+        History history) {
 
     public interface Reserve {
         /** Frees the reserved space if the disk is full. */

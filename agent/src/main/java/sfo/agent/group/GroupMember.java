@@ -69,7 +69,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     /** Starts or stops a volume's mirror. The reply is an error, or empty. */
     public record MirrorWanted(Volume volume, boolean wanted, CompletableFuture<String> reply) implements Command {}
 
-    public record ShowSaga(String saga, CompletableFuture<Views.SagaView> reply) implements Command {}
+    public record ShowSaga(String saga, CompletableFuture<List<Views.SagaView>> reply) implements Command {}
 
     public record ShowCheckpoint(String saga, CompletableFuture<Answer> reply) implements Command {}
 
@@ -203,8 +203,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                                 .none()
                                 .thenRun(s -> sagas.show(
                                         c.saga(),
-                                        saga -> saga.opened()
-                                                .ifPresent(opened -> c.reply().complete(SagaViews.view(saga))))))
+                                        saga -> c.reply()
+                                                .complete(saga.history().rows(saga)))))
                 .onCommand(
                         ShowCheckpoint.class,
                         (state, c) -> Effect()

@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 import sfo.agent.backup.Backups;
 import sfo.agent.failover.StepRunner;
 import sfo.agent.group.GroupEnvironment.BackupSource;
+import sfo.agent.history.History;
 import sfo.agent.journal.JournalRepair;
 import sfo.agent.membership.Detour;
 import sfo.agent.membership.HelloWatch;
@@ -56,6 +57,7 @@ public final class GroupsPart implements Part {
     private static final Duration ANSWER = Duration.ofSeconds(5);
 
     private final StepRunner runner;
+    private final History history;
     private final Map<String, Hello.GroupClaim> claims = new ConcurrentHashMap<>();
     private final Map<String, Boolean> open = new ConcurrentHashMap<>();
     private final Consumer<HelloWatch.Sighting> sightings = this::sighted;
@@ -67,7 +69,8 @@ public final class GroupsPart implements Part {
     private volatile @Nullable ActorRef<Object> groups;
     private volatile @Nullable ActorRef<Backups.Command> backups;
 
-    public GroupsPart(Host host) {
+    public GroupsPart(Host host, History history) {
+        this.history = history;
         this.runner = new StepRunner(host);
         host.whenServerEnds(this::serverEnded);
     }
@@ -189,6 +192,10 @@ public final class GroupsPart implements Part {
         }
     }
 
+    public History history() {
+        return history;
+    }
+
     @Override
     public void start(ActorContext<?> context, AgentContext agent) {
         ActorRef<Backups.Command> vault = context.spawn(Backups.create(agent.settings()), "backups");
@@ -206,7 +213,8 @@ public final class GroupsPart implements Part {
                 agent::makeRoom,
                 checksums(),
                 requireStarted(repairs),
-                tiebreakers());
+                tiebreakers(),
+                history);
         groups = context.spawn(Groups.create(around), Groups.NAME);
         // Avoid adding the listener twice: an earlier actor system may have registered it.
         agent.hellos().remove(sightings);

@@ -49,6 +49,7 @@ final class SagaChildren {
             states.put(a.saga(), a.state());
         } else if (news instanceof Told.Ended e) {
             states.put(e.saga(), e.state());
+            around.history().add(e.state().history().ended());
         } else if (news instanceof Told.NeverOpened n) {
             states.put(n.saga(), SagaState.EMPTY);
         }

@@ -16,6 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.rules.alert.Boots;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Timings;
@@ -53,6 +54,7 @@ public final class HelloWatch implements AutoCloseable {
     private final HelloClient client;
     private final Map<String, Sighting> latest = new ConcurrentHashMap<>();
     private final Map<String, PeerResponse> lastSeen = new ConcurrentHashMap<>();
+    private final Map<String, Boots> boots = new ConcurrentHashMap<>();
     private final Map<String, Long> heardAt = new ConcurrentHashMap<>();
     private final Map<String, Boolean> underWay = new ConcurrentHashMap<>();
     private final List<Consumer<Sighting>> listeners = new CopyOnWriteArrayList<>();
@@ -105,6 +107,11 @@ public final class HelloWatch implements AutoCloseable {
     /** An appliance's last response to a hello. */
     public Optional<PeerResponse> lastSeen(String appliance) {
         return Optional.ofNullable(lastSeen.get(appliance));
+    }
+
+    /** Whether two machines have recently answered as this appliance. */
+    public boolean isDuplicated(String appliance) {
+        return boots.getOrDefault(appliance, Boots.NONE).isDuplicated(System.nanoTime());
     }
 
     /** Records a group's message from an appliance, on either network. */
@@ -162,6 +169,9 @@ public final class HelloWatch implements AutoCloseable {
         Sighting before = latest.put(appliance, sighting);
         if (hello != null) {
             seen(appliance);
+            boots.put(
+                    appliance,
+                    boots.getOrDefault(appliance, Boots.NONE).after(hello.bootIdentity(), System.nanoTime()));
         }
         if (before == null || !before.silence().equals(silence)) {
             log.info("hello {}: {}", appliance, silence.isEmpty() ? "responding" : "not responding: " + silence);

@@ -6,29 +6,32 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.history.History;
 import sfo.ops.exec.Durable;
 import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 
 /**
- * Records the actions that were started from this appliance's dashboard. For drills and plugin changes, this log is the
- * only history.
+ * Records the actions that were started from this appliance's dashboard, and adds them to the history when they end.
  */
 public final class ActionLog {
     private static final Logger LOG = LoggerFactory.getLogger(ActionLog.class);
     private static final int KEPT = 200;
+    private static final Set<String> OPERATIONS = Set.of("failover", "undo", "move", "drill", "snapshot-restore");
 
     /**
      * @param group empty if the action does not concern a group
      * @param command the equivalent command line
      * @param state {@code RUNNING}, {@code DONE}, {@code FAILED}, or {@code INTERRUPTED} if the agent stopped meanwhile
      * @param text the command's result
+     * @param operation whether the action starts an operation, which has its own row in the history
      */
     public record Entry(
             String id,
@@ -40,9 +43,10 @@ public final class ActionLog {
             Instant started,
             Optional<Instant> ended,
             String state,
-            String text) {
+            String text,
+            boolean operation) {
         Entry in(String newState, Optional<Instant> end, String result) {
-            return new Entry(id, action, group, command, operator, reason, started, end, newState, result);
+            return new Entry(id, action, group, command, operator, reason, started, end, newState, result, operation);
         }
 
         Views.SagaView view() {
@@ -68,11 +72,13 @@ public final class ActionLog {
     private static final String RUNNING = "RUNNING";
 
     private final Path file;
+    private final History history;
 
     /** The entries, newest first. */
     private volatile List<Entry> entries;
 
-    public ActionLog(Path data) {
+    public ActionLog(Path data, History history) {
+        this.history = history;
         file = data.resolve("dashboard-actions.json");
         entries = read(file);
     }
@@ -108,7 +114,8 @@ public final class ActionLog {
                 Instant.now(),
                 Optional.empty(),
                 RUNNING,
-                "");
+                "",
+                OPERATIONS.contains(action));
         LOG.info("{} runs \"{}\": {}", operator, command, reason);
         store(Stream.concat(Stream.of(entry), entries.stream()).limit(KEPT).toList());
         return Optional.of(entry);
@@ -120,6 +127,7 @@ public final class ActionLog {
                         ? entry.in(done ? "DONE" : "FAILED", Optional.of(Instant.now()), text)
                         : entry)
                 .toList());
+        history.add(rows());
     }
 
     /**
@@ -144,11 +152,10 @@ public final class ActionLog {
         return entries.hashCode();
     }
 
-    /** Returns the actions as entries of {@code sfo history}. */
-    public List<Views.SagaView> history(Optional<String> group) {
+    /** The actions as rows of the history. */
+    public List<Views.SagaView> rows() {
         return entries.stream()
-                .filter(entry -> entry.group().isEmpty()
-                        || group.map(entry.group()::equals).orElse(true))
+                .filter(entry -> !entry.operation())
                 .map(Entry::view)
                 .toList();
     }

@@ -138,6 +138,12 @@ public final class ClusterView implements AutoCloseable {
                         && now - periods.day().newest().at() > TimeUnit.DAYS.toMillis(1));
     }
 
+    /** Asks the members for new reports, however recent the last ones are. */
+    public synchronized void askNow() {
+        sources.values().forEach(source -> source.askedAt = millis() - WATCHED.toMillis());
+        refresh(false);
+    }
+
     public synchronized Summary summary() {
         refresh(false);
         long now = millis();

@@ -4,7 +4,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +24,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.history.History;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.operations.AlertOperations;
@@ -34,6 +35,7 @@ import sfo.agent.rules.alert.AlertTracker;
 import sfo.agent.rules.alert.ClusterFindings;
 import sfo.agent.rules.alert.Notice;
 import sfo.agent.rules.alert.Observation;
+import sfo.agent.rules.history.HistoryRules;
 import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Exec;
@@ -71,26 +73,26 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     private final Map<String, Alert> faults = new ConcurrentHashMap<>();
 
     // Used only on the clock's thread.
-    private final Map<String, Instant> ended = new HashMap<>();
+    private final Set<String> ended = new HashSet<>();
     private final Arrivals arrivals = new Arrivals();
     private Object fingerprint = "";
     private List<Alert> conditions = List.of();
 
-    public Monitor(Settings settings, CommandLog commands) {
+    public Monitor(Settings settings, History history) {
         Monitoring monitoring = settings.monitoring();
         this.settings = settings;
         this.rules = new AlertRules(
                 monitoring.volumeFullPercent(), settings.backups().every());
         this.file = new AlertFile(settings.data().resolve("alerts.json"));
-        this.peers = new NewsExchange(settings, commands);
+        this.peers = new NewsExchange(settings, history);
     }
 
-    /** Where the other members ask for this appliance's alerts and commands. */
+    /** Where the other members ask for this appliance's alerts and history. */
     public PeerEndpoint<?> endpoint() {
         return peers.endpoint(() -> tracker.findings(settings.appliance()));
     }
 
-    /** Begins to collect the other members' alerts and commands. */
+    /** Begins to collect the other members' alerts and history. */
     public void follow(HelloClient client) {
         long millis = NewsExchange.INTERVAL.toMillis();
         var _ = clock.scheduleWithFixedDelay(() -> peers.ask(client), millis, millis, TimeUnit.MILLISECONDS);
@@ -191,7 +193,12 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         deliveries().stream()
                 .filter(last -> !last.error().isEmpty())
                 .forEach(last -> all.add(AlertRules.channelFailed(last.channel(), last.error())));
-        AlertTracker.Result result = tracker.on(all, millis(), Instant.now());
+        AlertTracker.Result result = tracker.on(
+                all,
+                alert -> latest.filter(seen -> AlertRules.isExplained(seen, alert, all))
+                        .isPresent(),
+                millis(),
+                Instant.now());
         tracker = result.next();
         result.notices().forEach(this::send);
         if (!result.notices().isEmpty()) {
@@ -214,10 +221,13 @@ public final class Monitor implements AlertOperations, AutoCloseable {
                 .filter(alert ->
                         alert.kind() != Alert.Kind.APPLIANCE_DOWN || !arrivals.isAwaited(alert.subject(), observed))
                 .toList();
-        AlertRules.ended(seen, ended, startedAt).stream()
+        AlertRules.ended(seen, ended).stream()
                 .filter(notice -> notice.since().isAfter(startedAt))
                 .forEach(this::send);
-        seen.operations().forEach(saga -> saga.ended().ifPresent(at -> ended.put(saga.id(), at)));
+        seen.operations().stream()
+                .filter(saga -> saga.ended().isPresent())
+                .map(HistoryRules::key)
+                .forEach(ended::add);
     }
 
     private void send(Notice notice) {

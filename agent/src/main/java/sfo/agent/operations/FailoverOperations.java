@@ -38,6 +38,9 @@ public interface FailoverOperations {
     /** The body is a {@link Views.CheckpointView}. */
     CompletionStage<Answer> checkpoint(String group);
 
+    /** The rows that the members share, newest first. Unlike {@link #history}, this reads no disk. */
+    List<Views.SagaView> sharedHistory();
+
     /** Records a command that has ended. */
     void addToHistory(Views.SagaView command);
 }

@@ -1,12 +1,12 @@
 package sfo.agent.operations;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
-import sfo.protocol.model.AutoService;
+import sfo.protocol.model.GroupDefinition;
 
 /** Manages and runs auto-services. */
 public interface ServiceOperations {
@@ -24,13 +24,7 @@ public interface ServiceOperations {
     /** Lets the service write to a destination that holds another volume's data. */
     CompletionStage<Answer> adoptDestination(String group, String name, boolean acceptLoss, Requests.Operator by);
 
-    /** Changes a sync service's options. An empty argument leaves its option unchanged. */
-    CompletionStage<Answer> setCopyOptions(
-            String group,
-            String name,
-            Optional<Integer> keepDeleted,
-            Optional<AutoService.Retention> retention,
-            Optional<Boolean> secrets,
-            Optional<Boolean> deletes,
-            Requests.Operator by);
+    /** @param done the answer's text */
+    CompletionStage<Answer> changeService(
+            String group, UnaryOperator<GroupDefinition> change, String done, Requests.Operator by);
 }

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
 
 /** Manages iSCSI targets and their LUNs. */
 public interface TargetOperations {
@@ -31,6 +32,9 @@ public interface TargetOperations {
     /** Chooses between a LUN's original file and the one that replaced it. */
     CompletionStage<Answer> resolveLun(
             String group, String target, int number, boolean restored, boolean acceptLoss, Requests.Operator by);
+
+    /** Refuses if the volumes lack the space to create these LUNs, or to grow them to their sizes. */
+    CompletionStage<Answer> checkRoom(String group, List<Lun> luns);
 
     /** The initiators that are logged in to a target; empty unless this appliance serves it. */
     CompletionStage<List<String>> initiators(String group, IscsiTarget target);

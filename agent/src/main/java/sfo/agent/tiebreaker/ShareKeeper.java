@@ -104,7 +104,7 @@ public final class ShareKeeper implements AutoCloseable {
             ShareConnection.Listing listing = open.read();
             fault = "";
             refused = false;
-            return new Input.ShareObserved(share.id(), open.id(), listing.present(), listing.used(), "");
+            return new Input.ShareObserved(share.id(), open.id(), listing.present(), listing.used(), "", false);
         } catch (HostException e) {
             boolean login = e instanceof ShareConnection.LoginRefused;
             boolean wrong = e instanceof ShareConnection.LoginRefused refusal && refusal.wrongPassword;
@@ -120,7 +120,7 @@ public final class ShareKeeper implements AutoCloseable {
             refused |= wrong;
             fault = text;
             disconnect();
-            return Input.ShareObserved.failed(share.id(), text);
+            return wrong ? Input.ShareObserved.refused(share.id(), text) : Input.ShareObserved.failed(share.id(), text);
         }
     }
 

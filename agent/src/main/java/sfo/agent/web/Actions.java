@@ -15,6 +15,7 @@ import sfo.agent.cli.CapturedCommand;
 import sfo.agent.cli.render.Render;
 import sfo.agent.monitor.ActionLog;
 import sfo.agent.operations.Operations;
+import sfo.agent.operations.PackageOperations;
 import sfo.agent.tls.Secrets;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -22,6 +23,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Problem;
 import sfo.protocol.model.Reason;
 
 /** Plans and runs an {@link Action} by invoking the corresponding CLI command. */
@@ -36,20 +38,45 @@ public final class Actions {
     /**
      * @param text the output of the dry run
      * @param hash empty if the action would be refused
+     * @param outcome what the dry run found
      * @param field the field that the command has rejected
+     * @param problem what is wrong with that field
      * @param unfenced whether this is a failover that neither a lease nor a fence device protects against split brain
      */
     record Plan(
-            String command, String text, String hash, List<Reason> reasons, Optional<String> field, boolean unfenced) {}
+            String command,
+            String text,
+            String hash,
+            Outcome outcome,
+            List<Reason> reasons,
+            Optional<String> field,
+            Optional<String> problem,
+            boolean unfenced) {}
 
-    /** @param latest the running or last action that needs the operator token */
-    record State(boolean enabled, boolean storageEnabled, Optional<ActionLog.Entry> latest) {}
+    enum Outcome {
+        READY,
+        REFUSED,
+        NOTHING_TO_DO,
+        UNKNOWN
+    }
+
+    /**
+     * @param latest the running or last action that needs the operator token
+     * @param powers those of the request's session
+     */
+    record State(boolean enabled, boolean storageEnabled, Optional<ActionLog.Entry> latest, Powers powers) {}
+
+    record Powers(boolean operator, boolean storage) {}
+
+    record SignedIn(String session, Powers powers) {}
 
     enum Step {
         PLAN,
         RUN,
         BROWSE
     }
+
+    final Sessions sessions = new Sessions(System::nanoTime);
 
     private final Supplier<Operations> operations;
     private final ActionLog log;
@@ -73,9 +100,21 @@ public final class Actions {
         return List.of(readToken, operatorToken, storageToken);
     }
 
-    Response state() {
-        return Response.json(
-                new State(!operatorToken.isEmpty(), !storageToken.isEmpty(), log.latest(Actions::isOfOperator)));
+    Response state(String session) {
+        return Response.json(new State(
+                !operatorToken.isEmpty(), !storageToken.isEmpty(), log.latest(Actions::isOfOperator), powers(session)));
+    }
+
+    /** @param token one that has been checked */
+    Response signIn(String earlier, String token) {
+        String session = sessions.signIn(earlier, token);
+        return Response.json(new SignedIn(session, powers(session)));
+    }
+
+    private Powers powers(String session) {
+        return new Powers(
+                sessions.has(session, List.of(operatorToken), Sessions.ACTING),
+                sessions.has(session, List.of(storageToken), Sessions.ACTING));
     }
 
     Optional<ActionLog.Entry> find(String id) {
@@ -86,7 +125,7 @@ public final class Actions {
         return StorageAction.named(entry.action()).isEmpty();
     }
 
-    Response post(Step step, InetAddress client, String token, String body) {
+    Response post(Step step, InetAddress client, String token, String session, String body) {
         Optional<Action> parsed = parse(body);
         boolean storage = parsed.flatMap(Action::storage).isPresent();
         String needed = storage ? storageToken : operatorToken;
@@ -96,7 +135,9 @@ public final class Actions {
                     "These actions are off. To turn them on, run: "
                             + (storage ? "sfo dashboard set --storage-actions on" : "sfo dashboard set --actions on"));
         }
-        Logins.Verdict verdict = logins.check(client, token, List.of(needed));
+        Logins.Verdict verdict = sessions.has(session, List.of(needed), Sessions.ACTING)
+                ? Logins.Verdict.ACCEPTED
+                : logins.check(client, token, List.of(needed));
         if (verdict != Logins.Verdict.ACCEPTED) {
             // Answer 403, because 401 would make the browser forget its read-only login.
             return verdict == Logins.Verdict.LIMITED
@@ -123,10 +164,7 @@ public final class Actions {
         } catch (Invalid e) {
             String text = String.valueOf(e.getMessage());
             return storage && step == Step.PLAN
-                    ? new Response(
-                            400,
-                            Response.JSON,
-                            Json.bytes(new Plan("", text, "", List.of(), blamed(action, text), false)))
+                    ? new Response(400, Response.JSON, Json.bytes(notReady("", text, Answer.invalid(e), action)))
                     : Response.text(400, text);
         }
     }
@@ -162,10 +200,25 @@ public final class Actions {
                 .orElseGet(() -> Response.text(409, listing.output().strip()));
     }
 
-    private static Optional<String> blamed(Action action, String error) {
-        return action.storage()
-                .flatMap(form -> Field.blamed(form.fields(), action.values(), error))
+    private static Plan notReady(String command, String text, Answer answer, Action action) {
+        Optional<String> field = action.storage()
+                .flatMap(form ->
+                        answer.problem().flatMap(problem -> Field.blamed(form.fields(), action.values(), problem)))
                 .map(Field::key);
+        Outcome outcome = switch (answer.exit()) {
+            case DONE -> Outcome.NOTHING_TO_DO;
+            case USAGE, REFUSED, ROLLED_BACK -> Outcome.REFUSED;
+            default -> Outcome.UNKNOWN;
+        };
+        return new Plan(
+                command,
+                text,
+                "",
+                outcome,
+                answer.reasons(),
+                field,
+                answer.problem().map(Problem::message),
+                false);
     }
 
     /**
@@ -174,9 +227,10 @@ public final class Actions {
      */
     private Plan plan(Action action, CapturedCommand rehearsal) {
         Answer answer = rehearsal.answer();
-        if (answer.exit() != ExitCode.DONE) {
-            Optional<String> field = blamed(action, answer.text()).filter(any -> answer.exit() == ExitCode.USAGE);
-            return new Plan(action.command(), rehearsal.output(), "", answer.reasons(), field, false);
+        if (answer.exit() != ExitCode.DONE
+                || (answer.body().orElse(null) instanceof PackageOperations.Change change
+                        && change.packages().isEmpty())) {
+            return notReady(action.command(), rehearsal.output(), answer, action);
         }
         Object steps = action.storage().isPresent()
                 ? rehearsal.output()
@@ -197,7 +251,15 @@ public final class Actions {
                         .map(Views.GroupView::definition)
                         .noneMatch(group -> group.name().equals(action.group())
                                 && group.lease().isPresent());
-        return new Plan(action.command(), rehearsal.output(), hash, answer.reasons(), Optional.empty(), unfenced);
+        return new Plan(
+                action.command(),
+                rehearsal.output(),
+                hash,
+                Outcome.READY,
+                answer.reasons(),
+                Optional.empty(),
+                Optional.empty(),
+                unfenced);
     }
 
     private static Optional<Views.PlanView> view(Answer answer) {

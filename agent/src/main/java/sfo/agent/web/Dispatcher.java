@@ -19,6 +19,8 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
             "/api/v1/actions/plan", Actions.Step.PLAN,
             "/api/v1/actions/run", Actions.Step.RUN,
             "/api/v1/actions/browse", Actions.Step.BROWSE);
+    private static final String SESSION = "/api/v1/session";
+    private static final String TOKEN = "X-Operator-Token";
     private static final int MAX_BODY = 8 << 10;
 
     Response answer(HttpExchange exchange) {
@@ -28,21 +30,23 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
                     421,
                     "Unknown host name. Use an IP address, or add the name to http.names. For remote access, see: sfo dashboard set -h");
         }
-        Logins.Verdict verdict = readToken
-                .get()
-                .map(hash -> logins.check(
-                        exchange.getRemoteAddress().getAddress(),
-                        Access.presented(header(exchange, "Authorization")),
-                        routes.actions().tokensWith(hash)))
-                .orElse(Logins.Verdict.ACCEPTED);
+        String path = Objects.requireNonNullElse(exchange.getRequestURI().getRawPath(), "");
+        if (path.equals(SESSION)) {
+            return session(exchange);
+        }
+        // The page holds no data, and has to load before it can ask for a token.
+        Logins.Verdict verdict = Routes.isFile(path) ? Logins.Verdict.ACCEPTED : mayRead(exchange);
         if (verdict == Logins.Verdict.LIMITED) {
             return Response.tooManyLogins();
         }
         if (verdict == Logins.Verdict.REJECTED) {
-            exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"simple-failover\", charset=\"UTF-8\"");
+            // A challenge would make the browser put its own prompt over the page's form.
+            if (!request.containsKey(Sessions.HEADER)) {
+                exchange.getResponseHeaders()
+                        .set("WWW-Authenticate", "Basic realm=\"simple-failover\", charset=\"UTF-8\"");
+            }
             return Response.text(401, "Send the token as a bearer token, or as the password with any user name.");
         }
-        String path = Objects.requireNonNullElse(exchange.getRequestURI().getRawPath(), "");
         try {
             Actions.Step step = STEPS.get(path);
             return step != null ? act(exchange, step) : read(exchange, path);
@@ -50,6 +54,45 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
             LOG.warn("Cannot answer {}", path, e);
             return Response.text(503, "The agent cannot answer now. See its log.");
         }
+    }
+
+    private Logins.Verdict mayRead(HttpExchange exchange) {
+        return readToken
+                .get()
+                .map(routes.actions()::tokensWith)
+                .filter(tokens ->
+                        !routes.actions().sessions.has(header(exchange, Sessions.HEADER), tokens, Sessions.READING))
+                .map(tokens -> logins.check(
+                        exchange.getRemoteAddress().getAddress(),
+                        Access.presented(header(exchange, "Authorization")),
+                        tokens))
+                .orElse(Logins.Verdict.ACCEPTED);
+    }
+
+    /** POST signs in with any of the tokens, and DELETE signs out. */
+    private Response session(HttpExchange exchange) {
+        if (!Access.isSameOrigin(exchange.getRequestHeaders())) {
+            return Response.text(403, "Other sites may not use the API.");
+        }
+        Actions actions = routes.actions();
+        String id = header(exchange, Sessions.HEADER);
+        if (exchange.getRequestMethod().equals("DELETE")) {
+            actions.sessions.signOut(id);
+            return Response.text(200, "Signed out.");
+        }
+        if (!exchange.getRequestMethod().equals("POST")) {
+            exchange.getResponseHeaders().set("Allow", "POST, DELETE");
+            return Response.text(405, "This path needs a POST or DELETE request.");
+        }
+        String token = header(exchange, TOKEN).strip();
+        return switch (logins.check(
+                exchange.getRemoteAddress().getAddress(),
+                token,
+                actions.tokensWith(readToken.get().orElse("")))) {
+            case ACCEPTED -> actions.signIn(id, token);
+            case REJECTED -> Response.text(403, "This is none of the dashboard's tokens.");
+            case LIMITED -> Response.tooManyLogins();
+        };
     }
 
     private Response read(HttpExchange exchange, String path) throws IOException {
@@ -60,11 +103,13 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
         if (path.startsWith("/api/") && header(exchange, "Sec-Fetch-Site").equals("cross-site")) {
             return Response.text(403, "Other sites may not use the API.");
         }
-        return routes.get(path);
+        return path.equals("/api/v1/actions")
+                ? routes.actions().state(header(exchange, Sessions.HEADER))
+                : routes.get(path);
     }
 
     /**
-     * Handles a request to plan or run an action. Its token is sent in a custom header, which browsers never
+     * Handles a request to plan or run an action. Its token or session is sent in a custom header, which browsers never
      * add automatically and other sites cannot set.
      */
     private Response act(HttpExchange exchange, Actions.Step step) throws IOException {
@@ -79,7 +124,8 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
                 .post(
                         step,
                         exchange.getRemoteAddress().getAddress(),
-                        header(exchange, "X-Operator-Token").strip(),
+                        header(exchange, TOKEN).strip(),
+                        header(exchange, Sessions.HEADER),
                         new String(exchange.getRequestBody().readNBytes(MAX_BODY), StandardCharsets.UTF_8));
     }
 

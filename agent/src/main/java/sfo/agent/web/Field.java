@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Problem;
 import sfo.protocol.model.Rights;
 
 /** A field of a {@link StorageAction}. The command validates its value; this only keeps it from meaning more than it should. */
@@ -31,10 +32,11 @@ enum Field {
     SIZE("size"),
     LUN("(?<=--)lun"),
     SCHEDULE("schedule"),
-    KEEP("keep|retention"),
+    KEEP("keep(?!-)|retention"),
+    KEEP_DAYS("keep-days"),
     PASSWORD("password");
 
-    /** A pattern for the words with which errors name this field. */
+    /** A pattern for the words with which the subject of a {@link Problem} names this field. */
     private final String subjects;
 
     Field(String subjects) {
@@ -60,7 +62,7 @@ enum Field {
             case INITIATORS -> repeated("initiator", value);
             case PATH, TO -> List.of("--" + key() + "=" + belowTheRoot(value));
             case SCHEDULE -> List.of("--at=" + value);
-            case VOLUME, START, SIZE, LUN, KEEP -> List.of("--" + key() + "=" + value);
+            case VOLUME, START, SIZE, LUN, KEEP, KEEP_DAYS -> List.of("--" + key() + "=" + value);
         };
     }
 
@@ -86,27 +88,21 @@ enum Field {
             throw new Invalid(
                     "--" + key(), path, "a path below the volume's root, without a leading slash, such as data/docs");
         }
-        if (List.of(path.split("/")).contains(".sfo")) {
+        // A user's file can have that name too.
+        if (path.equals(".sfo") || ("/" + path).contains("/.sfo/")) {
             throw new Invalid("--" + key(), path, "a path to your own data; .sfo belongs to the agent");
         }
         return path;
     }
 
-    /**
-     * The field that a usage error is about. A forwarded command returns only text, in which {@link Invalid} puts the
-     * subject before the quoted value. Of the fields that match the subject, one that contains the value comes first.
-     */
-    static Optional<Field> blamed(List<Field> fields, Map<String, String> values, String error) {
-        String[] parts = error.replaceFirst("^(sfo [a-z ]+|error): ", "").split("\"|\nSee: ", 3);
-        // A missing audience is reported as a fault of the share or the target.
-        String subject = error.contains(": expected the clients") ? "clients" : parts[0];
-        Predicate<Field> hasValue = field -> parts.length > 1
-                && field != NAME
-                && values.getOrDefault(field.key(), "").contains(parts[1]);
-        // An error about another field may also name the share or the target.
+    /** The field that a problem is about. Of those that match its subject, one that contains its value comes first. */
+    static Optional<Field> blamed(List<Field> fields, Map<String, String> values, Problem problem) {
+        Predicate<Field> hasValue =
+                field -> field != NAME && values.getOrDefault(field.key(), "").contains(problem.value());
+        // The subject of another field's problem may also name the share or the target.
         return fields.stream()
                 .filter(field -> Pattern.compile("\\b(" + field.subjects + ")\\b")
-                        .matcher(subject)
+                        .matcher(problem.subject())
                         .find())
                 .max(Comparator.comparing(hasValue::test).thenComparing(Comparator.naturalOrder()));
     }

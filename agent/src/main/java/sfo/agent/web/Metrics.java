@@ -68,7 +68,7 @@ final class Metrics {
         }
         // Record the oldest first, so that the newest operation of each kind overwrites the earlier samples.
         seen.operations().stream()
-                .sorted(Comparator.comparing(Views.SagaView::lastStarted))
+                .sorted(Comparator.comparing(Views.SagaView::started))
                 .forEach(this::operation);
         return samples;
     }
@@ -258,17 +258,11 @@ final class Metrics {
         }
     }
 
-    /**
-     * Records an operation's metrics. For a kind such as "failover, undo", the label is the last word. An undo or move
-     * has succeeded if its saga ended as UNDONE.
-     */
     private void operation(Views.SagaView saga) {
-        saga.duration().ifPresent(duration -> {
-            String kind = saga.kind().substring(saga.kind().lastIndexOf(' ') + 1);
-            String success = saga.handOverStarted().isPresent() ? "UNDONE" : "DONE";
-            samples.set(Metric.OPERATION_DURATION_SECONDS, seconds(duration), saga.group(), kind);
-            samples.time(Metric.OPERATION_END_TIMESTAMP_SECONDS, saga.ended().orElseThrow(), saga.group(), kind);
-            samples.flag(Metric.OPERATION_SUCCESS, saga.state().equals(success), saga.group(), kind);
+        saga.duration().filter(_ -> !saga.reopened()).ifPresent(duration -> {
+            samples.set(Metric.OPERATION_DURATION_SECONDS, seconds(duration), saga.group(), saga.kind());
+            samples.time(Metric.OPERATION_END_TIMESTAMP_SECONDS, saga.ended().orElseThrow(), saga.group(), saga.kind());
+            samples.flag(Metric.OPERATION_SUCCESS, saga.state().equals("DONE"), saga.group(), saga.kind());
         });
     }
 

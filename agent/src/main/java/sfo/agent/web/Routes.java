@@ -5,20 +5,25 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import sfo.agent.monitor.ActionLog;
 import sfo.agent.monitor.ClusterView;
 import sfo.agent.operations.Operations;
 import sfo.agent.rules.access.Reach;
 import sfo.agent.rules.alert.Observation;
+import sfo.agent.rules.alert.Outlook;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
 import sfo.protocol.peer.Finding;
@@ -36,6 +41,7 @@ public record Routes(
         Function<List<String>, RemoteCommand.Output> commands,
         Actions actions,
         ClusterView cluster) {
+    private static final Duration STATUS_LIMIT = Duration.ofSeconds(12);
     private static final String API = "/api/v1/";
     private static final Pattern FILE = Pattern.compile("/[a-z0-9-]+\\.(html|css|js|svg)");
     private static final Map<String, String> TYPES = Map.of(
@@ -90,7 +96,7 @@ public record Routes(
                         "text/plain; version=0.0.4; charset=utf-8",
                         Metrics.render(
                                 seen, findings(), operations.get().alerts().deliveries())));
-            case API + "actions" -> actions.state();
+            case API + "outlook" -> Response.json(outlook());
             case API + "cluster" -> Response.json(cluster.summary());
             case API + "cluster/lists" -> Response.json(cluster.lists());
             case API + "overview" -> observed(seen -> Response.json(new Overview(seen, findings())));
@@ -99,6 +105,24 @@ public record Routes(
                         ? command(List.of(path.substring(API.length()).split("/", -1)))
                         : file(path);
         };
+    }
+
+    private Outlook outlook() {
+        Operations agent = operations.get();
+        Views.StatusView status = agent.appliance()
+                .status()
+                .thenCombine(
+                        agent.backups().listPromptly(), (view, backups) -> view.withBackups(backups.orElse(List.of())))
+                .toCompletableFuture()
+                .orTimeout(STATUS_LIMIT.toSeconds(), TimeUnit.SECONDS)
+                .join();
+        return Outlook.of(
+                status, observation.get(), findings(), agent.failovers().sharedHistory(), Instant.now());
+    }
+
+    /** Whether the path is one of the dashboard's own files, which are the same on every appliance. */
+    static boolean isFile(String path) {
+        return path.equals("/") || FILE.matcher(path).matches();
     }
 
     private List<Finding> findings() {
@@ -119,7 +143,10 @@ public record Routes(
             return Response.json(cluster.charts(segments.get(1) + "/" + segments.get(2)));
         }
         if (route.equals("actions 1")) {
-            return actions.find(segments.get(1)).map(Response::json).orElseGet(Routes::notFound);
+            Optional<ActionLog.Entry> entry = actions.find(segments.get(1));
+            // The page that waits for this action shows its effect next.
+            entry.flatMap(ActionLog.Entry::ended).ifPresent(_ -> cluster.askNow());
+            return entry.map(Response::json).orElseGet(Routes::notFound);
         }
         if (route.equals("access 3")) {
             return access(segments.get(1), segments.get(2), segments.get(3));

@@ -3,6 +3,7 @@ package sfo.agent.web;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.protocol.model.Invalid;
@@ -44,12 +45,16 @@ record StorageAction(String command, List<Field> fields) {
                     of("user passwd", Field.PASSWORD),
                     of("user remove"),
                     of("target create", Field.VOLUME, Field.SIZE, Field.INITIATORS, Field.AUDIENCE, Field.CLIENTS),
+                    of("target set", Field.INITIATORS, Field.AUDIENCE, Field.CLIENTS),
+                    of("target destroy"),
                     of("target grow", Field.LUN, Field.SIZE),
                     of("snapshot create", Field.VOLUME),
                     of("snapshot browse", Field.VOLUME, Field.PATH, Field.START),
                     of("snapshot restore", Field.VOLUME, Field.PATH, Field.TO),
                     of("snapshot destroy", Field.VOLUME),
                     of("auto create --snap", Field.VOLUME, Field.SCHEDULE, Field.KEEP),
+                    of("auto set", Field.SCHEDULE, Field.KEEP, Field.KEEP_DAYS),
+                    of("auto destroy"),
                     of("auto run"),
                     of("auto enable"),
                     of("auto disable"))
@@ -87,6 +92,7 @@ record StorageAction(String command, List<Field> fields) {
                                 .flatMap(field -> options(field, values).stream())
                                 .toList(),
                         words.subList(2, words.size()),
+                        otherRestrictions(values),
                         more)
                 .flatMap(List::stream)
                 .toList();
@@ -95,6 +101,22 @@ record StorageAction(String command, List<Field> fields) {
                         : Stream.of(words.subList(0, 2), List.of(owner, name), options))
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    /** A target admits either clients or initiators, so choosing one kind lifts the other. */
+    private List<String> otherRestrictions(Map<String, String> values) {
+        if (!name().equals("target-set")) {
+            return List.of();
+        }
+        Predicate<Field> given = field -> !options(field, values).isEmpty();
+        if (given.test(Field.CLIENTS) || given.test(Field.AUDIENCE)) {
+            return given.test(Field.INITIATORS) ? List.of() : List.of("--every-initiator");
+        }
+        if (!given.test(Field.INITIATORS)) {
+            throw Invalid.option(
+                    "--client", "expected clients or initiators; to admit every host, choose that as the audience");
+        }
+        return List.of("--everyone");
     }
 
     /** Without any name, the command would admit all users. */

@@ -612,6 +612,11 @@ public final class FakeOperations
     final List<Views.SagaView> recorded = new CopyOnWriteArrayList<>();
 
     @Override
+    public List<Views.SagaView> sharedHistory() {
+        return List.copyOf(recorded);
+    }
+
+    @Override
     public void addToHistory(Views.SagaView command) {
         recorded.add(command);
     }
@@ -735,7 +740,7 @@ public final class FakeOperations
     }
 
     @Override
-    public CompletionStage<Answer> drill(String g, Consumer<Progress> listener) {
+    public CompletionStage<Answer> drill(String g, Requests.Operator by, Consumer<Progress> listener) {
         return note("drill " + g, outcome);
     }
 
@@ -762,15 +767,9 @@ public final class FakeOperations
     }
 
     @Override
-    public CompletionStage<Answer> setCopyOptions(
-            String g,
-            String n,
-            Optional<Integer> days,
-            Optional<AutoService.Retention> retention,
-            Optional<Boolean> secrets,
-            Optional<Boolean> deletes,
-            Requests.Operator by) {
-        return act("set copy options " + g + "/" + n + " " + days + " " + secrets, by);
+    public CompletionStage<Answer> changeService(
+            String g, UnaryOperator<GroupDefinition> change, String done, Requests.Operator by) {
+        return act("change service of " + g, by);
     }
 
     @Override
@@ -797,6 +796,11 @@ public final class FakeOperations
     public CompletionStage<Answer> resolveLun(
             String g, String n, int lun, boolean restored, boolean acceptLoss, Requests.Operator by) {
         return act("resolve " + g + "/" + n + "/" + lun + " " + restored + " " + acceptLoss, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> checkRoom(String g, List<Lun> luns) {
+        return CompletableFuture.completedFuture(Answer.done(""));
     }
 
     @Override

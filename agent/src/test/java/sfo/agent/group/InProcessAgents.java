@@ -26,6 +26,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner;
+import sfo.agent.history.History;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.repair.ReplicaRepairs;
 import sfo.agent.rules.group.GroupRules;
@@ -151,8 +152,16 @@ final class InProcessAgents implements AutoCloseable {
                 () -> CompletableFuture.completedFuture(null),
                 checksums(appliance),
                 new ReplicaRepairs(() -> settings(appliance), noHellos, host::mirror),
-                new Tiebreakers(() -> settings(appliance), noHellos));
+                new Tiebreakers(() -> settings(appliance), noHellos),
+                history(appliance));
         agents.put(appliance, kit(appliance).spawn(Groups.create(environment)));
+    }
+
+    /** Closed at once, so that it writes no file. */
+    private History history(String appliance) {
+        History history = new History(appliance, settings(appliance).data());
+        history.close();
+        return history;
     }
 
     /** Delivers a message of an appliance that does not run here. */

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.cli.FakeOperations;
+import sfo.agent.history.History;
 import sfo.agent.monitor.ActionLog;
 import sfo.agent.monitor.ClusterView;
 import sfo.agent.tls.Secrets;
@@ -55,13 +56,15 @@ class ActionsTest {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve());
     private final Path data;
+    private final History history;
     private final ActionLog log;
     private final Actions actions;
     private final WebServer server;
 
     ActionsTest(@TempDir Path directory) throws IOException {
         data = directory;
-        log = new ActionLog(data);
+        history = new History("a", data);
+        log = new ActionLog(data, history);
         actions = new Actions(() -> agent, log);
         actions.useTokens(Secrets.hash(OPERATOR), Secrets.hash(STORAGE));
         server = WebServer.start(
@@ -78,6 +81,7 @@ class ActionsTest {
     @AfterEach
     void stop() {
         server.close();
+        history.close();
     }
 
     private HttpRequest.Builder request(String path, String login) {
@@ -111,9 +115,9 @@ class ActionsTest {
                 .last()
                 .extracting(Requests.Operator::user, Requests.Operator::reason)
                 .containsExactly("dashboard at 127.0.0.1", "--accept-loss <b>");
-        assertThat(new ActionLog(data).history(Optional.of("g1")))
-                .extracting(Views.SagaView::kind)
-                .containsExactly("dashboard-move");
+        assertThat(new ActionLog(data, history).rows())
+                .as("a move has its own row")
+                .isEmpty();
     }
 
     @ParameterizedTest
@@ -126,8 +130,8 @@ class ActionsTest {
                         .asText())
                 .contains("tgt");
         assertThat(send(post("run", OPERATOR, confirmed(fields))).statusCode()).isEqualTo(202);
-        await().until(() -> log.latest(any -> true).orElseThrow().ended().isPresent());
-        assertThat(log.history(Optional.empty()))
+        await().until(() -> !history.rows().isEmpty());
+        assertThat(history.rows())
                 .extracting(Views.SagaView::kind, Views.SagaView::state)
                 .containsExactly(tuple("dashboard-" + action, "DONE"));
     }
@@ -191,6 +195,82 @@ class ActionsTest {
                 .contains("DENY");
     }
 
+    private JsonNode signIn(String earlier, String token) throws Exception {
+        return Json.MAPPER.readTree(send(inSession("session", earlier)
+                        .header("X-Operator-Token", token)
+                        .POST(HttpRequest.BodyPublishers.noBody()))
+                .body());
+    }
+
+    private HttpRequest.Builder inSession(String path, String session) {
+        return request(path, "").header(Sessions.HEADER, session);
+    }
+
+    private int planInSession(String session, String fields) throws Exception {
+        return send(inSession("actions/plan", session).POST(HttpRequest.BodyPublishers.ofString("{" + fields + "}")))
+                .statusCode();
+    }
+
+    @Test
+    void aSessionHasThePowersOfItsTokensUntilTheyAreReplacedOrItIsEnded() throws Exception {
+        String add = storage("user-add", "name=carol;password=x");
+        String reader = signIn("", READ).path("session").asText();
+        assertThat(send(inSession("status", reader)).statusCode()).isEqualTo(200);
+        assertThat(planInSession(reader, MOVE)).isEqualTo(403);
+
+        String operator = signIn(reader, OPERATOR).path("session").asText();
+        assertThat(send(inSession("status", reader)).statusCode())
+                .as("an ID gains no power")
+                .isEqualTo(401);
+        assertThat(List.of(planInSession(operator, MOVE), planInSession(operator, add)))
+                .containsExactly(200, 403);
+
+        String both = signIn(operator, STORAGE).path("session").asText();
+        assertThat(List.of(planInSession(both, MOVE), planInSession(both, add))).containsExactly(200, 200);
+        assertThat(send(inSession("actions/plan", both)
+                                .header("Origin", "https://other.test")
+                                .POST(HttpRequest.BodyPublishers.ofString("{" + MOVE + "}")))
+                        .statusCode())
+                .isEqualTo(403);
+
+        actions.useTokens(Secrets.hash("another"), Secrets.hash(STORAGE));
+        assertThat(List.of(planInSession(both, MOVE), planInSession(both, add))).containsExactly(403, 200);
+
+        send(inSession("session", both).DELETE());
+        HttpResponse<String> signedOut = send(inSession("status", both));
+        assertThat(signedOut.statusCode()).isEqualTo(401);
+        assertThat(signedOut.headers().firstValue("WWW-Authenticate")).isEmpty();
+    }
+
+    @Test
+    void signingInIsRefusedToOtherSitesAndLimited() throws Exception {
+        HttpRequest.Builder signIn = inSession("session", "").POST(HttpRequest.BodyPublishers.noBody());
+        assertThat(send(signIn.copy().header("X-Operator-Token", READ).header("Sec-Fetch-Site", "same-site"))
+                        .statusCode())
+                .isEqualTo(403);
+        assertThat(send(signIn).statusCode()).isEqualTo(403);
+        for (int i = 0; i < Logins.ATTEMPTS; i++) {
+            assertThat(send(signIn.copy().header("X-Operator-Token", "wrong" + i))
+                            .statusCode())
+                    .isEqualTo(403);
+        }
+        assertThat(send(signIn.header("X-Operator-Token", READ)).statusCode()).isEqualTo(429);
+    }
+
+    @Test
+    void aSessionStopsActingBeforeItStopsReading() {
+        AtomicLong nanos = new AtomicLong();
+        Sessions sessions = new Sessions(nanos::get);
+        List<String> accepted = List.of(Secrets.hash(OPERATOR));
+        String id = sessions.signIn("", OPERATOR);
+        assertThat(sessions.has(id, accepted, Sessions.ACTING)).isTrue();
+        nanos.set(Sessions.ACTING.toNanos());
+        assertThat(sessions.has(id, accepted, Sessions.ACTING)).isFalse();
+        assertThat(sessions.has(id, accepted, Sessions.READING)).isTrue();
+        nanos.set(Sessions.READING.toNanos());
+        assertThat(sessions.has(id, accepted, Sessions.READING)).isFalse();
+    }
+
     @Test
     void wrongTokensOfEitherKindAreLimited() throws Exception {
         for (int i = 0; i < Logins.ATTEMPTS; i++) {
@@ -227,7 +307,7 @@ class ActionsTest {
                 .isPresent();
         assertThat(log.begin("drill", "g1", "sfo drill g1", "x", "y", any -> true))
                 .isEmpty();
-        assertThat(new ActionLog(data).latest(any -> true).map(ActionLog.Entry::state))
+        assertThat(new ActionLog(data, history).latest(any -> true).map(ActionLog.Entry::state))
                 .contains("INTERRUPTED");
     }
 
@@ -293,6 +373,8 @@ class ActionsTest {
             schedule   | auto-create      | name=x;schedule=often;keep=1
             keep       | auto-create      | name=x;schedule=@daily;keep=all
             keep       | auto-create      | name=x;schedule=@daily;keep=-1
+            keep       | auto-create      | name=x;schedule=@daily;keep=0
+            clients    | target-set       | name=x;clients=;initiators=
             """)
     void aBadValueIsRefusedAndItsFieldIsNamed(String field, String action, String fields) throws Exception {
         JsonNode plan = storagePlan(storage(action, fields));
@@ -341,7 +423,7 @@ class ActionsTest {
         HttpResponse<String> started = send(post("run", STORAGE, add + ", \"hash\": " + plan.path("hash")));
 
         assertThat(started.statusCode()).isEqualTo(202);
-        await().until(() -> new ActionLog(data)
+        await().until(() -> new ActionLog(data, history)
                 .latest(entry -> entry.state().equals("DONE"))
                 .isPresent());
         assertThat(plan + started.body() + Files.readString(data.resolve("dashboard-actions.json")))
@@ -358,7 +440,7 @@ class ActionsTest {
                 "", new Views.PlanView(new Plan("g1", "b", "a", List.of()), "3f9a0c12d4e5", 900, Optional.empty())));
         String failover = confirmed("\"action\": \"failover\", \"group\": \"g1\"");
         assertThat(send(post("run", OPERATOR, failover)).statusCode()).isEqualTo(202);
-        await().until(() -> new ActionLog(data)
+        await().until(() -> new ActionLog(data, history)
                 .latest(entry -> entry.state().equals("DONE"))
                 .isPresent());
     }
@@ -369,7 +451,7 @@ class ActionsTest {
                 .isPresent();
 
         assertThat(send(post("run", OPERATOR, confirmed(MOVE))).statusCode()).isEqualTo(202);
-        await().until(() -> new ActionLog(data)
+        await().until(() -> new ActionLog(data, history)
                 .latest(entry -> entry.state().equals("DONE"))
                 .isPresent());
     }

@@ -38,7 +38,7 @@ class MetricsTest {
     private static final Claim CLAIM = new Claim(3, "a", "0123456789abcdef");
     private static final MirrorState RESYNCING = mirror(Sync.SYNCING, 5)
             .withResync(Optional.of(ResyncProgress.copying(300, 1000).withRate(70)));
-    private static final Views.SagaView FAILOVER = saga("failover", "DONE", 60, 62, Optional.empty());
+    private static final Views.SagaView FAILOVER = saga("failover", "DONE", 60, 62);
 
     private static MirrorState mirror(Sync sync, long behind) {
         return new MirrorState(
@@ -53,8 +53,7 @@ class MetricsTest {
                 "");
     }
 
-    private static Views.SagaView saga(
-            String kind, String state, long started, long ended, Optional<Instant> handOver) {
+    private static Views.SagaView saga(String kind, String state, long started, long ended) {
         return new Views.SagaView(
                 "g1-" + started,
                 "g1",
@@ -67,9 +66,7 @@ class MetricsTest {
                 Optional.of(Instant.ofEpochSecond(ended)),
                 List.of(),
                 Optional.empty(),
-                List.of(),
-                handOver,
-                false);
+                List.of());
     }
 
     private static Reason reason(String code, String text) {
@@ -235,9 +232,9 @@ class MetricsTest {
     }
 
     @Test
-    void theNewestOperationOfEachKindIsReportedAndAnUndoCountsFromItsOwnStart() {
-        Views.SagaView rolledBack = saga("failover", "UNDONE", 100, 105, Optional.empty());
-        Views.SagaView undo = saga("failover, undo", "UNDONE", 10, 53, Optional.of(Instant.ofEpochSecond(50)));
+    void theNewestOperationOfEachKindIsReported() {
+        Views.SagaView rolledBack = saga("failover", "UNDONE", 100, 105);
+        Views.SagaView undo = saga("undo", "DONE", 50, 53);
         assertThat(samples(render(RESYNCING, List.of(), rolledBack, FAILOVER, undo)))
                 .contains(
                         "sfo_operation_duration_seconds{group=g1,operation=failover} 5.0",

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.agent.cli.FakeOperations;
 import sfo.agent.cli.ReadOnlyCommands;
+import sfo.agent.history.History;
 import sfo.agent.monitor.ActionLog;
 import sfo.agent.monitor.ClusterView;
 import sfo.agent.tls.TestKeys;
@@ -41,7 +42,9 @@ class WebServerTest {
             () -> agent,
             Optional::empty,
             arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), () -> agent, "http"),
-            new Actions(() -> agent, new ActionLog(Path.of("target/no-actions"))),
+            new Actions(
+                    () -> agent,
+                    new ActionLog(Path.of("target/no-actions"), new History("a", Path.of("target/no-actions")))),
             new ClusterView(agent::reports));
     private final InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve());
     private SocketFactory sockets = SocketFactory.getDefault();
@@ -84,6 +87,7 @@ class WebServerTest {
                     "backups/a/16/17",
                     "plugins",
                     "certificates",
+                    "outlook",
                     "alerts")) {
                 assertThat(get("/api/v1/" + path))
                         .as(path)
@@ -130,7 +134,7 @@ class WebServerTest {
     }
 
     @Test
-    void overTlsEveryPathNeedsTheToken(@TempDir Path directory) throws Exception {
+    void overTlsAllDataNeedsTheToken(@TempDir Path directory) throws Exception {
         Path token = Files.writeString(directory.resolve("token"), "\uFEFF" + TOKEN + " \r\n");
         Settings.Tls keys = TestKeys.of("a");
         Optional<Monitoring.Identity> tls = Optional.of(new Monitoring.Identity(keys.certificate(), keys.key()));
@@ -146,7 +150,8 @@ class WebServerTest {
         sockets = Tls.context(TestKeys.of("b")).getSocketFactory();
         WebServer server = start(Optional.of(token), tls);
         try (server) {
-            for (String path : List.of("/", "/healthz", "/metrics", "/api/v1/status")) {
+            assertThat(get("/")).as("the page that asks for the token").startsWith("HTTP/1.1 200");
+            for (String path : List.of("/healthz", "/metrics", "/api/v1/status", "/api/v1/outlook", "/api/v1/app.js")) {
                 assertThat(get(path)).startsWith("HTTP/1.1 401");
             }
             String basic = Base64.getEncoder().encodeToString(("any:" + TOKEN).getBytes(StandardCharsets.UTF_8));

@@ -281,7 +281,8 @@ enum Mutation {
                     s.handOver(),
                     s.adjusting(),
                     s.ended(),
-                    List.of());
+                    List.of(),
+                    s.history());
         }
     }),
     /** Breaks a tie between claims of the same generation by their sort order. */

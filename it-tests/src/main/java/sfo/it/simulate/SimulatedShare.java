@@ -163,7 +163,7 @@ final class SimulatedShare {
                 .map(Connection::id)
                 .toList();
         return new Input.ShareObserved(
-                ADDRESS.id(), own.id(), present, own.astray() ? List.of() : List.copyOf(directories), "");
+                ADDRESS.id(), own.id(), present, own.astray() ? List.of() : List.copyOf(directories), "", false);
     }
 
     private Input create(Participant member, MemberEffect.TryToken attempt) {

@@ -181,7 +181,8 @@ final class VoteDefects {
                     seen = new Input.TokenTried(tried.request(), "");
                 } else if (input instanceof Input.ShareObserved in
                         && !state.claim().appliance().equals(me.self())) {
-                    seen = new Input.ShareObserved(in.id(), in.connection(), in.present(), List.of(), in.fault());
+                    seen = new Input.ShareObserved(
+                            in.id(), in.connection(), in.present(), List.of(), in.fault(), in.wrongPassword());
                 }
                 return super.member(me, state, memory, now, seen);
             }

@@ -184,7 +184,7 @@ public final class Operator {
         return await("the claim is " + claim, status -> status.claim().equals(claim));
     }
 
-    /** The group's operations, newest first, without the rows of typed commands. */
+    /** The group's operations that ran on this appliance, newest first, without the rows of typed commands. */
     public JsonNode history() {
         return JsonNodeFactory.instance
                 .arrayNode()
@@ -192,6 +192,7 @@ public final class Operator {
                         .json()
                         .valueStream()
                         .filter(row -> !row.path("id").asText().startsWith("command-"))
+                        .filter(row -> row.path("appliance").asText(node.name()).equals(node.name()))
                         .toList());
     }
     /** The steps of a failover to this appliance. */
@@ -211,22 +212,23 @@ public final class Operator {
         return reply(ControlSocket.ask(node.socket(), Duration.ofSeconds(5), words("history --json")))
                 .json()
                 .valueStream()
-                .filter(saga ->
-                        isRolledBack(saga) && seenSagas.add(saga.path("id").asText()))
+                .filter(saga -> saga.at("/claim/appliance").asText().equals(node.name()) && isRolledBack(saga))
+                .filter(saga -> seenSagas.add(saga.at(saga.path("kind").asText().equals("failover") ? "/id" : "/claim")
+                        .toString()))
                 .toList();
     }
     /**
-     * Whether the takeover was rolled back. The state UNDONE is not enough, because a successful takeover also becomes
-     * UNDONE when the group later moves away. A rollback also has a step that never ran, or an error from bringing up
-     * the interface.
+     * Whether the takeover was rolled back. The state UNDONE is not enough, because in 0.4.0 a successful takeover also
+     * becomes UNDONE when the group later moves away. A rollback also has a step that never ran, or an error from
+     * bringing up the interface.
      */
     private static boolean isRolledBack(JsonNode saga) {
-        return saga.path("kind").asText().matches("failover|handover|move")
+        return saga.path("kind").asText().matches("failover|handover|move|undo")
                 && saga.path("state").asText().equals("UNDONE")
                 && (saga.path("steps").findValuesAsText("state").contains("waiting")
                         || saga.path("steps")
                                 .valueStream()
-                                .anyMatch(step -> step.path("id").asText().startsWith("open.")
+                                .anyMatch(step -> step.path("id").asText().matches("(.*/)?open\\..*")
                                         && !step.path("detail").asText().isEmpty()));
     }
 

@@ -46,13 +46,15 @@ public final class Browser implements AutoCloseable {
 
     /** Starts a browser on an appliance. The driver runs on this machine's loopback and reaches it through a pipe. */
     public static Browser start(Node node) throws IOException {
-        Path directory = Files.createDirectories(node.home().resolveSibling("browser"));
+        Path directory = Files.createDirectories(home(node));
         String command = node
                 .command(List.of(Exec.find("chromium").orElseThrow().toString()))
                 .stream()
                 .map(argument -> "'" + argument.replace("'", "'\\''") + "'")
                 .collect(Collectors.joining(" "));
-        Path launcher = Files.writeString(directory.resolve("chromium"), "#!/bin/sh\nexec " + command + " \"$@\"\n");
+        Path launcher = Files.writeString(
+                directory.resolve("chromium"),
+                "#!/bin/sh\nexport HOME='" + directory + "'\nexec " + command + " \"$@\"\n");
         Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
         int port = Ports.reserve();
         Process driver = new ProcessBuilder("chromedriver", "--port=" + port)
@@ -67,6 +69,17 @@ public final class Browser implements AutoCloseable {
             browser.close();
             throw e;
         }
+    }
+
+    /** Imports an authority for the browsers that are started later, as a user does in their settings. Needs {@code certutil}. */
+    public static void trust(Node node, Path authority) throws IOException {
+        String database = "sql:" + Files.createDirectories(home(node).resolve(".pki/nssdb"));
+        node.sh("certutil -d " + database + " -N --empty-password; certutil -d " + database + " -A -t C,, -n sfo -i "
+                + authority);
+    }
+
+    private static Path home(Node node) {
+        return node.home().resolveSibling("browser");
     }
 
     private boolean isReady() {

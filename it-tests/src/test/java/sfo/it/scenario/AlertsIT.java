@@ -48,14 +48,22 @@ class AlertsIT extends Scenario {
         assertThat(get("/api/v1/overview")).contains("a is down");
         b.sfo.must(down.path("command").asText().substring("sfo ".length()));
         receiver.await(alert("EVENT", "failover of group demo succeeded"));
-        receiver.await(alert("FIRING", "the mirror of demo/tank is degraded"));
+        Wait.until(
+                "the consequence is listed",
+                () -> b.sfo.text("alert list"),
+                text -> text.contains("the mirror of demo/tank is degraded"));
 
         b.killAgent();
         cluster.start();
         receiver.await(alert("CLEARED", "a is down"));
-        receiver.await(alert("CLEARED", "the mirror of demo/tank is degraded"));
         b.sfo.whenReady("undo demo");
-        receiver.await(alert("EVENT", "undo of group demo ended on this appliance"));
+        receiver.await(alert("EVENT", "undo of group demo succeeded"));
+        assertThat(receiver.alerts)
+                .filteredOn(alert -> alert.path("state").asText().equals("FIRING"))
+                .map(alert -> alert.path("kind").asText())
+                .filteredOn(kind -> !kind.equals("MONITORING_FAILED"))
+                .as("what the power cut and its undo have raised")
+                .isSubsetOf("APPLIANCE_DOWN", "GROUP_NOT_SERVED");
         assertThat(receiver.alerts).map(alert -> alert.path("title").asText()).doesNotHaveDuplicates();
     }
 

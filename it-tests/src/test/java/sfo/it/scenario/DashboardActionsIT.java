@@ -44,8 +44,7 @@ class DashboardActionsIT extends Scenario {
         showsThePlanOfAPluginChange();
 
         browser.open("http://127.0.0.1:7802/#history");
-        browser.awaitText(
-                ".page", "Dashboard failover of demo", "Dashboard drill of demo", "Dashboard maintenance off", REASON);
+        browser.awaitText(".page", "Failover of demo", "Drill of demo", "Dashboard maintenance off", REASON);
         assertThat(browser.count(".page b")).isZero();
         assertThat(b.sfo.must("history").json().findParents("operator"))
                 .filteredOn(entry -> entry.path("kind").asText().equals("failover"))

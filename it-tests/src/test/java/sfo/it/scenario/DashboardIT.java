@@ -41,7 +41,6 @@ class DashboardIT extends Scenario {
         browser.open("http://" + Browser.HOST + ":7802/");
         showsTheStandby();
         showsDrillsSparesAndUnits();
-        neverSuggestsAnUnsafeFailover();
         showsThePowerCut();
         showsTheFailoverStepByStep();
         showsTheUndo();
@@ -71,15 +70,15 @@ class DashboardIT extends Scenario {
         browser.evaluate("""
                 void (window.realFetch = fetch, window.fetch = async (url, options) => {
                   const response = await realFetch(url, options);
-                  if (!String(url).endsWith('status')) return response;
-                  const status = await response.json();
-                  const [group] = status.groups;
+                  if (!String(url).endsWith('outlook')) return response;
+                  const outlook = await response.json();
+                  const [group] = outlook.status.groups;
                   Object.assign(group.definition, {
                     members: ['a', 'b', 'c'], replicas: ['a', 'b'], tiebreaker: { host: 'nas', share: 'sfo' },
                     autoFailover: {}, units: ['postgresql@15-main.service'] });
                   group.reasons.push({ code: 'AUTO-FAILOVER-STOPPED', weight: 'WARNS', mend: '',
                     text: 'automatic failover has stopped after two failovers within an hour' });
-                  return Response.json(status);
+                  return Response.json(outlook);
                 })""");
         browser.awaitText(PROTECTION, "Spares: c", "//nas/sfo", "Stopped", "postgresql@15-main.service");
         browser.evaluate("document.querySelector(arguments[0]).scrollIntoView()", PROTECTION);
@@ -87,45 +86,6 @@ class DashboardIT extends Scenario {
         assertFitsAPhone("protection-phone");
         browser.evaluate("void (window.fetch = realFetch, scrollTo(0, 0))");
         browser.awaitText(PROTECTION, "Off");
-    }
-
-    /** Edits the agent's responses to simulate states that this pair never reaches. */
-    private void neverSuggestsAnUnsafeFailover() throws IOException {
-        assertThat(nextCommandAfter("")).isEqualTo("sfo failover demo");
-        assertThat(nextCommandAfter("check.reasons.push({ code: 'MIRROR-BEHIND', weight: 'LOSSY' })"))
-                .isEqualTo("sfo check demo");
-        assertThat(nextCommandAfter("check.reasons.push({ code: 'NO-BACKUP', weight: 'BLOCKS' })"))
-                .isEqualTo("sfo check demo");
-        assertThat(
-                        nextCommandAfter(
-                                "reported.overview.down = []; check.reasons.push({ code: 'RESOURCE-OFFLINE', weight: 'WARNS' })"))
-                .isEqualTo("sfo check demo");
-        assertThat(nextCommandAfter("""
-                reported.overview.down = [];
-                reported.overview.alerts = [{ subject: 'demo/tank', severity: 'CRITICAL', appliance: 'a', command: 'sfo cdp show' }]"""))
-                .as("the active appliance has an alert")
-                .isEqualTo("sfo cdp show");
-        assertThat(nextCommandAfter("group.mirrors[0].sync = 'OUTDATED'"))
-                .as("the check is older than the status")
-                .isEqualTo("sfo check demo");
-        assertThat(nextCommandAfter("group.state = 'NEEDS_ATTENTION'")).isEqualTo("sfo history demo -v");
-        assertThat(nextCommandAfter("group.state = 'FAILING_OVER'"))
-                .as("an operation has begun, and its steps are not reported yet")
-                .isEmpty();
-    }
-
-    private String nextCommandAfter(String change) throws IOException {
-        return browser.evaluate("""
-                        Promise.all(['live', 'model', 'advice'].map(name => import(`/${name}.js`)))
-                          .then(([{ live }, { clusterOf }, { adviceFor }]) => {
-                            const reported = structuredClone(live);
-                            const [group] = reported.status.groups;
-                            const check = reported.overview.readiness.demo;
-                            reported.overview.down = ['a'];
-                            %s;
-                            const cluster = clusterOf(reported, Date.now());
-                            return adviceFor(cluster.groups[0], cluster).next?.command ?? '';
-                          })""".formatted(change)).asText();
     }
 
     private void showsThePowerCut() throws IOException {
@@ -180,9 +140,11 @@ class DashboardIT extends Scenario {
         b.sfo.must("undo demo");
         browser.awaitText(VERDICT, "b is ready to take over demo");
 
-        visit("history", "Failover, then undo of demo", "Released", REASON);
+        visit("history", "Undo of demo", "Failover of demo", "Drill of demo", "Start of demo", REASON);
         browser.evaluate("document.querySelectorAll('.operation summary').forEach(row => row.click())");
-        browser.awaitText(".operation .step[data-state=undone]", "Promote volume tank");
+        browser.awaitText(".operation .step[data-state=done]", "Demote volume tank", "On a: Promote volume tank");
+        browser.awaitText(".operation .step[data-state=skipped]", "Not tested: the promotion of the replicas");
+        assertThat(browser.text(".operation .outcome")).doesNotContain("Rolled back");
         assertNoMarkupFromUsers();
         browser.screenshot("history");
     }

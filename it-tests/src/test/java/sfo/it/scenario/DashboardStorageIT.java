@@ -219,17 +219,28 @@ class DashboardStorageIT extends Scenario {
         browser.awaitText(".browser .range", "6 of 153");
         photograph("browse");
         submit("[aria-label='Restore: team/letter']", "");
-        confirm("sfo snapshot restore demo/tank monday --path=team/letter", "");
+        confirm("--path=team/letter", "");
+        submit("[aria-label='Restore: team/letter']", "old letter");
+        confirm(TANK + "/team/old letter", "");
+        assertThat(smb(PASSWORD, "get \"old letter\" -").out()).isEqualTo(HostFiles.LETTER);
+        browser.evaluate("history.back()");
+        until("Back returns to the parent directory", () -> browser.count("[aria-label='Open team']") == 1);
         assertThat(smb(PASSWORD, "get letter -").out()).isEqualTo(HostFiles.LETTER);
     }
 
     private void managesTargetsAndJobsOnAPhone() throws IOException {
         browser.emulate(360, 740, "light");
         visit("targets", "Create a target");
+        submit("[data-action=target-create]", "vm" + TAB + TAB + "100G" + TAB + TAB + "10.77.0.0/24");
+        browser.awaitText(".dialog", "This would be refused", "not enough space");
+        press(".dialog footer button");
         submit("[data-action=target-create]", "vm" + TAB + TAB + "16M" + TAB + TAB + "10.77.0.0/24");
         confirm("sfo target create demo vm --volume=tank --size=16M --client=10.77.0.0/24", "");
         submit("[data-action=target-grow]", TAB + "32M");
         confirm("sfo target grow demo vm --lun=1 --size=32M", "");
+        press("[data-action=target-set]");
+        browser.press(TAB + "10.77.0.0/25" + ENTER);
+        confirm("sfo target set demo vm --client=10.77.0.0/25 --every-initiator", "");
 
         visit("services", "Schedule snapshots");
         press("[data-action=auto-create]");
@@ -240,6 +251,12 @@ class DashboardStorageIT extends Scenario {
             press("[data-action=auto-" + verb + "]");
             confirm("sfo auto " + verb + " demo nightly", "");
         }
+        submit("[data-action=auto-set]", TAB + "seven");
+        browser.awaitText("[name=keep] + .error", "expected a whole number");
+        browser.press(Browser.CONTROL + "a");
+        browser.press("7" + ENTER);
+        confirm("sfo auto set demo nightly --keep=7", "");
+        browser.awaitText(".page", "Keeps at most 7");
         browser.emulate(1360, 900, "light");
     }
 
@@ -262,7 +279,7 @@ class DashboardStorageIT extends Scenario {
         visit("volumes", "MiB used");
         visit("services", "nightly", "ago on a");
         visit("snapshots", "monday", "Service nightly");
-        visit("history", "Dashboard user add", "a · ");
+        visit("history", "Dashboard user add", "dashboard at 127.0.0.1 · ");
     }
 
     /** The page is opened only after the power cut, so the values come from the agent. */
@@ -281,7 +298,7 @@ class DashboardStorageIT extends Scenario {
 
     private void changesAndRemovesWhatItCreated() throws IOException {
         visit("users", "anna");
-        submit("[data-action=user-passwd]", "new 8c1f0" + TAB + "new 8c1f0" + TAB + token);
+        submit("[data-action=user-passwd]", "new 8c1f0" + TAB + "new 8c1f0");
         confirm("sfo user passwd demo anna", "");
         assertThat(smb(PASSWORD, "ls").ok()).isFalse();
 
@@ -295,9 +312,19 @@ class DashboardStorageIT extends Scenario {
         visit("users", "anna");
         press("[data-action=user-remove]");
         confirm("sfo user remove demo anna", "");
+        visit("targets", "vm");
+        press("[data-action=target-destroy]");
+        confirm("sfo target destroy demo vm", "");
+        visit("services", "nightly");
+        press("[data-action=auto-destroy]");
+        confirm("sfo auto destroy demo nightly", "");
+        browser.awaitText(".page", "No auto-services exist");
+        assertThat(browser.count("main:focus"))
+                .as("the focus stays on the page")
+                .isOne();
         visit("snapshots", "monday");
         press("[aria-label='Destroy: snapshot monday']");
-        confirm("sfo snapshot destroy demo/tank monday", "");
+        confirm("sfo snapshot destroy demo/tank monday.manual-", "");
         until("the snapshot has left the page", () -> !browser.text(".page").contains("monday"));
         assertThat(b.sfo.status().group().at("/definition/users").findValuesAsText("name"))
                 .containsExactly("bert");

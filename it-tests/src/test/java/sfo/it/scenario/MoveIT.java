@@ -24,8 +24,8 @@ class MoveIT extends Scenario {
         assertThat(embedded().answering()).containsExactly(a);
 
         assertMovesTo(b, () -> b.sfo.must("move demo --to b --reason", "first move"));
-        assertThat(a.sfo.history().toString()).contains("start, move", "first move");
-        assertThat(b.sfo.history().toString()).contains("move from a: first move");
+        assertThat(a.sfo.history().toString()).contains("first move (to b)");
+        assertThat(b.sfo.text("history demo")).contains("first move");
         assertMovesTo(a, () -> b.sfo.must("switchover demo"));
 
         assertMovesTo(b, () -> a.sfo.must("maintenance on a"));

@@ -54,11 +54,11 @@ class ServingIT extends Scenario {
         assertThat(embedded().read("old")).isEqualTo("from a");
         assertThat(embedded().read("new")).isEqualTo("from b");
 
-        JsonNode saga = b.sfo.history().path(0);
-        assertThat(saga.path("kind").asText()).isEqualTo("failover, undo");
+        assertThat(b.sfo.history().findValuesAsText("kind")).containsExactly("undo", "failover");
+        JsonNode saga = b.sfo.history().path(1);
         assertThat(saga.path("reason").asText()).isEqualTo("a lost its power supply");
         assertThat(saga.at("/dossier/verdict").asText()).isEqualTo("DEAD");
-        assertThat(saga.path("steps").findValuesAsText("state")).containsOnly("undone");
+        assertThat(saga.path("steps").findValuesAsText("state")).containsOnly("done");
         JsonNode checkpoint = b.sfo.must("checkpoint show demo").json();
         assertThat(checkpoint.path("saga").asText()).isEqualTo(saga.path("id").asText());
         assertThat(checkpoint.at("/facts/storage.primary.tank/role").asText()).isEqualTo("secondary");

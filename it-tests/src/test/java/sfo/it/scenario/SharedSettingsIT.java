@@ -81,7 +81,7 @@ class SharedSettingsIT extends Scenario {
         receiver.await(Map.of("kind", "APPLIANCE_DOWN", "appliance", "b"));
         Reply rotated = b.sfo.expect(5, "dashboard set --new-tokens");
         String newToken = rotated.json().at("/body/readToken").asText();
-        assertThat(curl(url(b, set), "--oauth2-bearer", token)).endsWith("401");
+        assertThat(curl(url(b, set) + "metrics", "--oauth2-bearer", token)).endsWith("401");
         a.start();
         until(
                 "a has caught up",
@@ -125,7 +125,12 @@ class SharedSettingsIT extends Scenario {
         move.put("hash", plan.path("hash").asText());
         assertThat(post(settings, "run", move)).endsWith("202");
         b.sfo.awaitServing();
-        assertThat(b.sfo.history().findValuesAsText("kind")).contains("dashboard-move");
+        until(
+                "the move is in the history",
+                () -> a.sfo.history()
+                        .valueStream()
+                        .anyMatch(row -> row.path("kind").asText().equals("move")
+                                && row.path("operator").asText().startsWith("dashboard at ")));
     }
 
     private String post(Reply settings, String action, Map<String, String> body) {

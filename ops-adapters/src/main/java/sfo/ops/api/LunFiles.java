@@ -18,6 +18,9 @@ public interface LunFiles {
      */
     boolean make(String group, Lun lun, Call call) throws HostException;
 
+    /** @throws HostException if a volume lacks the space to bring its files among these to their sizes */
+    void needRoom(String group, List<Lun> luns, Call call) throws HostException;
+
     /**
      * Stores the target's CHAP secret on the volume of each of its LUNs.
      *

@@ -3,6 +3,7 @@ package sfo.ops.embedded;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -49,6 +50,11 @@ final class EmbeddedLuns implements LunFiles {
                 host.volumes().write(id, lun.path(), lun.bytes() - 1, new byte[1], false);
             }
         });
+    }
+
+    @Override
+    public void needRoom(String group, List<Lun> luns, Call call) {
+        // Sparse files always fit.
     }
 
     /** Only validates the file, because embedded targets have no logins. */

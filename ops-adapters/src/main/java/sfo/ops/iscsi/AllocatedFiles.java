@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -151,6 +152,31 @@ public final class AllocatedFiles implements LunFiles {
             channel.force(true);
         } catch (IOException e) {
             throw new HostException("cannot grow " + file + ": " + e, e);
+        }
+    }
+
+    @Override
+    public void needRoom(String group, List<Lun> luns, Call call) throws HostException {
+        Map<String, Long> needed = new HashMap<>();
+        for (Lun lun : luns) {
+            Path mount = mountPoints.apply(group, lun.volume());
+            Path file = mount.resolve(lun.path());
+            Path folder = Objects.requireNonNullElse(file.getParent(), mount);
+            try {
+                Held.resolve(mount, lun.path());
+                long more = needed.merge(
+                        lun.volume(), Math.max(0, lun.bytes() - (Files.exists(file) ? bytes(file) : 0)), Long::sum);
+                long free = Files.isDirectory(folder)
+                        ? unreserved(folder, call)
+                        : Files.getFileStore(mount).getUsableSpace();
+                if (free < more) {
+                    throw new HostException("not enough space: the LUNs need " + (more >> 20) + " MiB more, but volume "
+                            + lun.volume() + " has " + (free >> 20)
+                            + " MiB free; free up space, or enlarge the volume with sfo cdp grow");
+                }
+            } catch (IOException e) {
+                throw new HostException("cannot read the free space of " + folder + ": " + e, e);
+            }
         }
     }
 

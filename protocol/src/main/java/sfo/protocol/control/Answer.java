@@ -1,9 +1,12 @@
 package sfo.protocol.control;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Problem;
 import sfo.protocol.model.Reason;
 
 /**
@@ -12,8 +15,22 @@ import sfo.protocol.model.Reason;
  * @param text a short summary, with the next command to type
  * @param reasons the coded causes of a refusal
  * @param body further {@code --json} output, as a record of {@link Views}
+ * @param problem the argument that was invalid, if one can be named
  */
-public record Answer(ExitCode exit, String text, List<Reason> reasons, Optional<Object> body) {
+public record Answer(
+        ExitCode exit,
+        String text,
+        List<Reason> reasons,
+        Optional<Object> body,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Problem> problem) {
+    public Answer {
+        problem = Objects.requireNonNullElse(problem, Optional.empty());
+    }
+
+    public Answer(ExitCode exit, String text, List<Reason> reasons, Optional<Object> body) {
+        this(exit, text, reasons, body, Optional.empty());
+    }
+
     public static Answer done(String text) {
         return new Answer(ExitCode.DONE, text, List.of(), Optional.empty());
     }
@@ -32,15 +49,20 @@ public record Answer(ExitCode exit, String text, List<Reason> reasons, Optional<
 
     /** Returns the result for invalid arguments. */
     public static Answer invalid(Throwable error) {
-        return new Answer(ExitCode.USAGE, String.valueOf(error.getMessage()), Invalid.reasons(error), Optional.empty());
+        return new Answer(
+                ExitCode.USAGE,
+                String.valueOf(error.getMessage()),
+                Invalid.reasons(error),
+                Optional.empty(),
+                Invalid.problem(error));
     }
 
     public Answer besides(List<Reason> more) {
         return new Answer(
-                exit, text, Stream.concat(reasons.stream(), more.stream()).toList(), body);
+                exit, text, Stream.concat(reasons.stream(), more.stream()).toList(), body, problem);
     }
 
     public Answer with(Object shown) {
-        return new Answer(exit, text, reasons, Optional.of(shown));
+        return new Answer(exit, text, reasons, Optional.of(shown), problem);
     }
 }

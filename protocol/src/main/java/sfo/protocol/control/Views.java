@@ -223,14 +223,17 @@ public final class Views {
     public record EvidenceView(String channel, String finding, String detail) {}
 
     /**
-     * One operation in a group's history.
+     * One row of the history: an operation or a command.
      *
-     * @param kind {@code failover}, {@code start}, {@code resume} or {@code handover}; {@code , undo} or {@code , move}
-     *     is appended once an undo or move has continued the operation
-     * @param handOverStarted when that undo or move started
-     * @param reopened whether the operation was continued later, for example by a reboot or an abandoned undo. If so,
-     *     the group might have served clients in between, and {@code ended} is when the later part ended
-     * @param moved whether a move has ended the operation, and the other appliance has started the group
+     * @param kind {@code failover}, {@code start}, {@code resume}, {@code undo}, {@code move}, {@code handover},
+     *     {@code stop}, {@code drill}, or the name of a command
+     * @param claim for an undo or a move, the claim that the receiver was offered, if it came to that
+     * @param state once the row has ended: {@code DONE}, {@code UNDONE} after a rollback, {@code FAILED},
+     *     {@code INTERRUPTED} or {@code NEEDS_ATTENTION}
+     * @param handOverStarted the start, if this is an undo or a move
+     * @param reopened whether this is a stop, in which the agent reverted an operation that had ended
+     * @param moved whether this is a move, and the other appliance has started the group
+     * @param appliance where it ran; empty until the row has entered the history
      */
     public record SagaView(
             String id,
@@ -247,46 +250,14 @@ public final class Views {
             List<String> openItems,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> handOverStarted,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean reopened,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean moved) {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean moved,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String appliance) {
         public SagaView {
             handOverStarted = Objects.requireNonNullElse(handOverStarted, Optional.empty());
+            appliance = Objects.requireNonNullElse(appliance, "");
         }
 
-        /** The constructor of version 0.1.0, kept for compatibility. */
-        public SagaView(
-                String id,
-                String group,
-                String kind,
-                Claim claim,
-                String state,
-                String operator,
-                String reason,
-                Instant started,
-                Optional<Instant> ended,
-                List<StepView> steps,
-                Optional<DossierView> dossier,
-                List<String> openItems,
-                Optional<Instant> handOverStarted,
-                boolean reopened) {
-            this(
-                    id,
-                    group,
-                    kind,
-                    claim,
-                    state,
-                    operator,
-                    reason,
-                    started,
-                    ended,
-                    steps,
-                    dossier,
-                    openItems,
-                    handOverStarted,
-                    reopened,
-                    false);
-        }
-
-        /** Creates the view of an operation that no undo, move or reboot has continued. */
+        /** Creates a row that is neither an undo, a move nor a stop. */
         public SagaView(
                 String id,
                 String group,
@@ -314,18 +285,34 @@ public final class Views {
                     dossier,
                     openItems,
                     Optional.empty(),
-                    false);
+                    false,
+                    false,
+                    "");
         }
 
-        /** Returns when the undo or move started. If there was neither, returns when the operation started. */
-        public Instant lastStarted() {
-            return handOverStarted.orElse(started);
+        public SagaView with(String ranOn, List<StepView> allSteps) {
+            return new SagaView(
+                    id,
+                    group,
+                    kind,
+                    claim,
+                    state,
+                    operator,
+                    reason,
+                    started,
+                    ended,
+                    allSteps,
+                    dossier,
+                    openItems,
+                    handOverStarted,
+                    reopened,
+                    moved,
+                    ranOn);
         }
 
-        /** The time from {@link #lastStarted} to the end; empty if the operation is running or was reopened. */
+        /** Empty while the operation is running, and if the clock was set back meanwhile. */
         public Optional<Duration> duration() {
-            return ended.filter(end -> !reopened && !end.isBefore(lastStarted()))
-                    .map(end -> Duration.between(lastStarted(), end));
+            return ended.filter(end -> !end.isBefore(started)).map(end -> Duration.between(started, end));
         }
     }
 

@@ -288,6 +288,25 @@ public record AutoService(
                 secrets);
     }
 
+    /** Runs that the new schedule had before {@code now} are not made up. */
+    public AutoService withSchedule(String times, Instant now) {
+        return new AutoService(
+                name,
+                kind,
+                volume,
+                times,
+                zone,
+                retention,
+                path,
+                destination,
+                deletes,
+                selection,
+                enabled,
+                now,
+                keepDeleted,
+                secrets);
+    }
+
     /** A copy with the defaults for a newly created service. Services from earlier releases have different defaults. */
     public AutoService withNewDefaults() {
         AutoService keeping = !lacksRetention()

@@ -1,20 +1,36 @@
 package sfo.protocol.model;
 
 import java.util.List;
+import java.util.Optional;
 
 /** Thrown when an input value is invalid. The message names the value and what was expected. */
 public final class Invalid extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
     private final transient List<Reason> reasons;
+    private final transient Problem problem;
 
     public Invalid(String what, Object value, String expected) {
         this(what, value, expected, List.of());
     }
 
-    private Invalid(String what, Object value, String expected, List<Reason> reasons) {
-        super(what + " \"" + value + "\": expected " + expected);
+    private Invalid(Problem problem, List<Reason> reasons) {
+        super(problem.message());
+        this.problem = problem;
         this.reasons = reasons;
+    }
+
+    private Invalid(String what, Object value, String expected, List<Reason> reasons) {
+        this(new Problem(what, String.valueOf(value), what + " \"" + value + "\": expected " + expected), reasons);
+    }
+
+    /** Returns the error for an option whose value is missing or must not be shown. */
+    public static Invalid option(String option, String message) {
+        return new Invalid(new Problem(option, "", message), List.of());
+    }
+
+    public static Optional<Problem> problem(Throwable error) {
+        return error instanceof Invalid invalid ? Optional.of(invalid.problem) : Optional.empty();
     }
 
     /** Returns the error for a name that is already in use. */

@@ -398,6 +398,11 @@ public enum ReasonCode {
             "The replicas are from different points in time",
             "Use `--accept-loss`, then check applications that span volumes",
             Weight.LOSSY),
+    APPLIANCE_DUPLICATED(
+            Area.HOST,
+            "Within the last hour, two machines have answered as one appliance, such as a virtual machine and its clone",
+            "Power the copy off",
+            Weight.WARNS),
     RAID_DEGRADED(
             Area.STORAGE,
             "An md array, LVM RAID, ZFS pool or btrfs file system below a volume has [lost a disk](../storage/raid.md)",
@@ -431,7 +436,7 @@ public enum ReasonCode {
     ACCOUNT_MISSING(
             Area.HOST,
             "A user of the group, or a user or group named by a share, is missing. Blocks for `--write`, `--read`, `force user` and `force group`",
-            "Run the `useradd` or `groupadd` command shown",
+            "Correct the name, or run the command shown",
             Weight.BLOCKS,
             Weight.WARNS),
     ACCOUNTS_UNKNOWN(Area.HOST, "The account lookup failed", "Check `getent passwd` and `getent group`", Weight.WARNS),

@@ -1,7 +1,10 @@
 package sfo.protocol.peer;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import sfo.protocol.model.Problem;
 
 /**
  * A request from the agent that forwards a command to the agent that runs it. It is posted as JSON to the hello port.
@@ -46,7 +49,19 @@ public record ForwardedCommand(String id, Optional<Start> start, long received, 
         EXIT
     }
 
-    public record Event(Kind kind, String text) {}
+    /** @param problem with {@link Kind#EXIT}, the argument that was invalid */
+    public record Event(
+            Kind kind,
+            String text,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Problem> problem) {
+        public Event {
+            problem = Objects.requireNonNullElse(problem, Optional.empty());
+        }
+
+        public Event(Kind kind, String text) {
+            this(kind, text, Optional.empty());
+        }
+    }
 
     /**
      * The response.

@@ -1,6 +1,8 @@
 package sfo.agent.cli.appliance;
 
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -24,13 +26,13 @@ final class PluginCommands {
         @Option(names = "--dry-run", description = "Show the packages without making changes.")
         boolean dryRun;
 
-        Answer change(Action action, String verb, String nothingToDo) {
+        Answer change(Action action, String verb, Supplier<String> nothingToDo) {
             Answer preview = session().await(operations().packages().preview(action, plugin));
             if (!(preview.body().orElse(null) instanceof Change change)) {
                 return preview;
             }
             if (change.packages().isEmpty()) {
-                return Answer.done(nothingToDo, change);
+                return Answer.done(nothingToDo.get(), change);
             }
             if (!json) {
                 session().console.out(describe(verb, change));
@@ -71,7 +73,19 @@ final class PluginCommands {
     static final class Install extends PackageChange {
         @Override
         protected Answer run() {
-            return change(Action.INSTALL, "Install", "The packages of " + plugin + " are already installed.");
+            return change(
+                    Action.INSTALL, "Install", () -> "The packages of " + plugin + " are already installed." + lacks());
+        }
+
+        /** What a package cannot supply, such as a kernel module. */
+        private String lacks() {
+            return operations().appliance().plugins().stream()
+                    .filter(view ->
+                            List.of(view.name().split(",\\s*", -1)).stream().anyMatch(plugin::equalsIgnoreCase))
+                    .flatMap(view -> view.lacks().stream())
+                    .distinct()
+                    .map(lack -> "\nIt still needs " + lack)
+                    .collect(Collectors.joining());
         }
     }
 
@@ -86,7 +100,7 @@ final class PluginCommands {
     static final class Remove extends PackageChange {
         @Override
         protected Answer run() {
-            return change(Action.REMOVE, "Remove", "No package of " + plugin + " is installed.");
+            return change(Action.REMOVE, "Remove", () -> "No package of " + plugin + " is installed.");
         }
     }
 }

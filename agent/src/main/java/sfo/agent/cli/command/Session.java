@@ -23,6 +23,7 @@ import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Problem;
 
 /** The context of one request: the user, the console and the agent's operations, with helpers to wait and prompt. */
 public final class Session {
@@ -52,6 +53,7 @@ public final class Session {
     private final String user;
     private final Clock clock;
     private Optional<Answer> answer = Optional.empty();
+    private Optional<Problem> problem = Optional.empty();
     private Optional<CommandLine.ParseResult> command = Optional.empty();
 
     public Session(Console console, Supplier<Operations> supplier, int uid, String user, Clock clock) {
@@ -75,6 +77,15 @@ public final class Session {
     /** The innermost subcommand with its arguments; empty if none was started. */
     public Optional<CommandLine.ParseResult> command() {
         return command;
+    }
+
+    /** The argument for which the command was rejected, here or on the appliance that ran it. */
+    public Optional<Problem> problem() {
+        return problem.or(() -> answer.flatMap(Answer::problem));
+    }
+
+    public void rejected(Problem invalid) {
+        problem = Optional.of(invalid);
     }
 
     void started(CommandLine.ParseResult parsed) {

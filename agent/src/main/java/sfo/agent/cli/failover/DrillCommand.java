@@ -30,7 +30,7 @@ final class DrillCommand extends Subcommand {
         if (dryRun) {
             return session().await(operations().drills().previewDrill(group));
         }
-        return follow("drill", group, news -> operations().drills().drill(group, news));
+        return follow("drill", group, news -> operations().drills().drill(group, operator(), news));
     }
 
     @Override

@@ -91,11 +91,12 @@ public final class GroupCommands extends CommandGroup {
             GroupDefinition group =
                     ProtectionRules.checked(plain, plain.on(plain.terms().withTiebreaker(tiebreaker.read(session()))));
             Map<GroupSetting, String> values = settings.values(session().now());
-            boolean automatic = GroupSetting.apply(
-                            group, values, session().now().atZone(ZoneOffset.UTC))
-                    .autoFailover()
-                    .isPresent();
-            session().console.err(Render.summary(group, session().console.width()));
+            GroupDefinition complete = GroupSetting.apply(
+                    GroupSetting.forNewGroup(group, List.of()),
+                    values,
+                    session().now().atZone(ZoneOffset.UTC));
+            boolean automatic = complete.autoFailover().isPresent();
+            session().console.err(Render.summary(complete, session().console.width()));
             draft.notes().forEach(note -> session().console.err(note + "\n"));
             if (!session().confirmed("Create group " + group.name() + "?", yes)) {
                 return Session.unchanged();

@@ -1,5 +1,6 @@
 package sfo.agent.cli.iscsi;
 
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -27,12 +28,14 @@ final class GrowLun extends OnLun {
         GroupDefinition definition = definition();
         int number = number(definition);
         long bytes = Sizes.grown(size, GrowthRules.lun(definition, name, number).bytes());
-        GrowthRules.withLunSize(definition, name, number, bytes);
+        GroupDefinition grown = GrowthRules.withLunSize(definition, name, number, bytes);
         String plan = "Grow LUN " + number + " of target " + name + " to " + GrowthRules.shown(bytes);
         String effects = " This cannot be undone. The target's initiators pause until they have logged in again.";
         if (dryRun.on) {
-            return DryRun.of(
-                    this, group, now -> GrowthRules.withLunSize(now, name, number, bytes), plan + "." + effects);
+            return preview(
+                    now -> GrowthRules.withLunSize(now, name, number, bytes),
+                    List.of(GrowthRules.lun(grown, name, number)),
+                    plan + "." + effects);
         }
         return session().confirmed(plan + "?" + effects, yes)
                 ? session().await(operations().growth().growLun(group, name, number, bytes, operator()))

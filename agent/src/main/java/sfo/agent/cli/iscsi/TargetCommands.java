@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -23,6 +24,7 @@ import sfo.agent.operations.TargetOperations;
 import sfo.agent.rules.definition.GrowthRules;
 import sfo.agent.rules.definition.TargetRules;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.NewLun;
 import sfo.protocol.control.Views;
@@ -62,7 +64,7 @@ public final class TargetCommands extends CommandGroup {
 
         static void who(List<String> initiators, List<String> clients) {
             if (!initiators.isEmpty() && !clients.isEmpty()) {
-                throw new Session.Usage("--initiator and --client cannot be combined");
+                throw Invalid.option("--initiator", "--initiator and --client cannot be combined");
             }
             initiators.forEach(IscsiTarget::initiator);
             clients.forEach(Cidr::client);
@@ -81,6 +83,25 @@ public final class TargetCommands extends CommandGroup {
             }
             return Optional.of(new Requests.Chap(
                     IscsiTarget.user(user), session().console.file(secret).toString()));
+        }
+
+        /** A dry run that also refuses LUNs for which their volume has no room. */
+        final Answer preview(UnaryOperator<GroupDefinition> change, List<Lun> luns, String plan) {
+            Answer checked = DryRun.of(this, group, change, plan);
+            Answer room = checked.exit() == ExitCode.DONE
+                    ? session().await(operations().targets().checkRoom(group, luns))
+                    : checked;
+            return room.exit() == ExitCode.DONE ? checked : room;
+        }
+
+        static String describe(String verb, IscsiTarget target) {
+            List<String> admitted = target.initiators().isEmpty() ? target.clients() : target.initiators();
+            return verb + " target " + target.iqn() + " for "
+                    + (admitted.isEmpty() ? "all initiators" : String.join(", ", admitted)) + "."
+                    + target.luns().stream()
+                            .map(lun -> "\nLUN " + lun.number() + ": " + GrowthRules.shown(lun.bytes())
+                                    + ", in the file " + lun.path() + " of volume " + lun.volume())
+                            .collect(Collectors.joining());
         }
 
         /** @param sizes the size argument of each new LUN on the volume */
@@ -192,17 +213,7 @@ public final class TargetCommands extends CommandGroup {
                     asked,
                     TargetOperations::newSerial,
                     groups().stream().map(Views.GroupView::definition).toList());
-            List<String> admitted = target.initiators().isEmpty() ? target.clients() : target.initiators();
-            return DryRun.of(
-                    this,
-                    group,
-                    now -> TargetRules.with(now, target),
-                    "Create target " + target.iqn() + " for "
-                            + (admitted.isEmpty() ? "all initiators" : String.join(", ", admitted)) + "."
-                            + target.luns().stream()
-                                    .map(lun -> "\nLUN " + lun.number() + ": " + GrowthRules.shown(lun.bytes())
-                                            + ", in the file " + lun.path() + " of volume " + lun.volume())
-                                    .collect(Collectors.joining()));
+            return preview(now -> TargetRules.with(now, target), target.luns(), describe("Create", target));
         }
 
         private String askedSize() {
@@ -281,6 +292,9 @@ public final class TargetCommands extends CommandGroup {
                 "  sfo target set g1 vm --remove 2"
             })
     static final class SetVerb extends OnTarget {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Option(
                 names = "--initiator",
                 paramLabel = "IQN",
@@ -364,17 +378,22 @@ public final class TargetCommands extends CommandGroup {
             GroupDefinition definition = definition();
             TargetRules.need(definition, name);
             List<NewLun> more = added.isEmpty() ? List.of() : luns(volume(volume, definition), added);
+            Requests.TargetChange change =
+                    new Requests.TargetChange(group, name, who, from, more, List.copyOf(removed), chap);
+            if (dryRun.on) {
+                IscsiTarget target = TargetRules.changed(definition, change, TargetOperations::newSerial);
+                return preview(
+                        now -> TargetRules.with(now, TargetRules.need(now, name), target),
+                        target.luns(),
+                        describe("Change", target)
+                                + "\nInitiators may be disconnected. Those that keep their access log in again.");
+            }
             String numbers = removed.stream().map(String::valueOf).collect(Collectors.joining(", "));
             String question = "Remove LUN " + numbers + " from target " + name + "? Initiators will lose access to it.";
             if (!removed.isEmpty() && !session().confirmed(question, yes)) {
                 return Session.unchanged();
             }
-            return session()
-                    .await(operations()
-                            .targets()
-                            .changeTarget(
-                                    new Requests.TargetChange(group, name, who, from, more, List.copyOf(removed), chap),
-                                    operator()));
+            return session().await(operations().targets().changeTarget(change, operator()));
         }
     }
 
@@ -383,9 +402,19 @@ public final class TargetCommands extends CommandGroup {
             description = "Remove an iSCSI target. Initiators lose access, but the LUN files are kept.",
             footer = {"", "Example: sfo target destroy g1 vm"})
     static final class Destroy extends OnTarget {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Override
         protected Answer run() {
             TargetRules.need(definition(), name);
+            if (dryRun.on) {
+                return DryRun.of(
+                        this,
+                        group,
+                        now -> TargetRules.without(now, name),
+                        "Remove target " + name + ". Its initiators lose access at once. The LUN files are kept.");
+            }
             if (!session().confirmed("Remove target " + name + " from group " + group + "?", yes)) {
                 return Session.unchanged();
             }

@@ -40,28 +40,41 @@ public final class OperationTables {
                         .map(agent -> "\nFirst, " + plan.from() + " is fenced with " + agent
                                 + " and must be confirmed off, unless a lease has stopped it.")
                         .orElse("");
-        List<String> ids = plan.steps().stream().map(Step::id).toList();
-        Table table = undo
-                ? new Table("").row("#", "PHASE", "STEP TO UNDO")
-                : new Table("").row("#", "PHASE", "AFTER", "STEP");
-        for (Step step : plan.steps()) {
-            String number = String.valueOf(ids.indexOf(step.id()) + 1);
-            String phase = step.phase().name().toLowerCase(Locale.ROOT);
-            if (undo) {
-                table.row(number, phase, step.resource().action());
-            } else {
+        return new Table("").row(heading).text(width) + "\n"
+                + (undo
+                        ? release(plan, verbose, width) + "\nThen the other appliance starts " + plan.group() + ":\n\n"
+                        : "")
+                + steps(plan, verbose, width);
+    }
+
+    private static String release(Plan plan, boolean verbose, int width) {
+        Table table = new Table("").row("PHASE", "STEP ON " + plan.appliance());
+        for (Step step : plan.steps().reversed()) {
+            if (!step.resource().isProof()) {
                 table.row(
-                        number,
-                        phase,
-                        ranges(step.after().stream()
-                                .map(id -> ids.indexOf(id) + 1)
-                                .sorted()
-                                .toList()),
-                        step.resource().action() + (step.essential() ? "" : " (failure is not fatal)"));
+                        step.phase().name().toLowerCase(Locale.ROOT),
+                        step.resource().reversal());
+                table.note(verbose ? "id: " + step.id() : "");
             }
+        }
+        return table.text(width);
+    }
+
+    private static String steps(Plan plan, boolean verbose, int width) {
+        List<String> ids = plan.steps().stream().map(Step::id).toList();
+        Table table = new Table("").row("#", "PHASE", "AFTER", "STEP");
+        for (Step step : plan.steps()) {
+            table.row(
+                    String.valueOf(ids.indexOf(step.id()) + 1),
+                    step.phase().name().toLowerCase(Locale.ROOT),
+                    ranges(step.after().stream()
+                            .map(id -> ids.indexOf(id) + 1)
+                            .sorted()
+                            .toList()),
+                    step.resource().action() + (step.essential() ? "" : " (failure is not fatal)"));
             table.note(verbose ? "id: " + step.id() : "");
         }
-        return new Table("").row(heading).text(width) + "\n" + table.text(width);
+        return table.text(width);
     }
 
     /** Ascending numbers in the form {@code 1-3,7}. */
@@ -113,10 +126,14 @@ public final class OperationTables {
                     saga.started().toString().replaceAll("\\.\\d+", ""),
                     saga.group(),
                     saga.kind(),
-                    saga.moved() ? "MOVED" : saga.state(),
+                    saga.state(),
                     Render.lasted(saga).map(Render::millis).orElse("-"));
-            table.note("by " + saga.operator() + (saga.reason().isEmpty() ? "" : ": " + saga.reason()));
-            if (verbose) {
+            table.note((saga.appliance().isEmpty() ? "" : "on " + saga.appliance() + ", ") + "by " + saga.operator()
+                    + (saga.reason().isEmpty() ? "" : ": " + saga.reason()));
+            if (verbose
+                    && !(saga.steps().isEmpty()
+                            && saga.openItems().isEmpty()
+                            && saga.dossier().isEmpty())) {
                 details.append('\n').append(detail(saga, width));
             }
         }
@@ -132,8 +149,8 @@ public final class OperationTables {
                     step.millis() + " ms",
                     step.title() + (step.detail().isEmpty() ? "" : " (" + step.detail() + ")"));
         }
-        return saga.kind() + " of " + saga.group() + ", generation "
-                + saga.claim().generation() + ", " + saga.id()
+        return saga.kind() + (saga.group().isEmpty() ? "" : " of " + saga.group())
+                + (saga.claim().isNone() ? "" : ", generation " + saga.claim().generation()) + ", " + saga.id()
                 + "\n" + saga.dossier().map(d -> dossier(d, width)).orElse("") + table.text(width)
                 + open(saga.openItems(), width);
     }

@@ -85,7 +85,7 @@ public final class Render {
     }
 
     static String operation(Views.SagaView saga, Instant now) {
-        return saga.kind() + ", " + saga.state() + ", started " + age(saga.lastStarted(), now) + " ago";
+        return saga.kind() + ", " + saga.state() + ", started " + age(saga.started(), now) + " ago";
     }
 
     public static String groupFully(Views.GroupView view, Instant now, int width) {

@@ -141,6 +141,12 @@ final class AutoCommands extends CommandGroup {
         boolean without;
 
         Optional<Retention> retention() {
+            if (keep != null && keep < 0) {
+                throw new Invalid("--keep", keep, "at least 1");
+            }
+            if (keepDays != null && keepDays < 0) {
+                throw new Invalid("--keep-days", keepDays, "at least 1");
+            }
             return keep == null && keepDays == null
                     ? Optional.empty()
                     : Optional.of(new Retention(keep == null ? 0 : keep, keepDays == null ? 0 : keepDays));
@@ -383,11 +389,18 @@ final class AutoCommands extends CommandGroup {
     @Command(
             name = "set",
             description = {
-                "Change what a service copies and keeps, and stop any run in progress.",
+                "Change when a service runs and what it copies and keeps, and stop any run in progress.",
                 "--keep and --keep-days replace both limits."
             },
             footer = {"", "Example: sfo auto set g1 offsite --keep-deleted 30 --secrets"})
     static final class Change extends OnService {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
+        @Option(names = "--at", paramLabel = "CRON", description = "The new schedule, in the service's time zone.")
+        @Nullable
+        String at;
+
         @Option(
                 names = "--delete",
                 negatable = true,
@@ -401,28 +414,44 @@ final class AutoCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            if (copy.keepDeleted().isEmpty()
+            if (at == null
+                    && copy.keepDeleted().isEmpty()
                     && copy.retention().isEmpty()
                     && copy.secrets().isEmpty()
                     && deletes == null) {
                 throw new Session.Usage(
-                        "expected --delete, --no-delete, --keep, --keep-days, --keep-deleted, --secrets or --no-secrets");
+                        "expected --at, --delete, --no-delete, --keep, --keep-days, --keep-deleted, --secrets or --no-secrets");
             }
             if (copy.retention().equals(Optional.of(Retention.NONE))) {
-                throw new Session.Usage("expected at least 1 for --keep or --keep-days");
+                throw Invalid.option("--keep", "expected at least 1 for --keep or --keep-days");
             }
             ServiceView view = found();
-            return session()
-                    .await(operations()
-                            .services()
-                            .setCopyOptions(
-                                    view.group(),
-                                    view.service().name(),
-                                    copy.keepDeleted(),
-                                    copy.retention(),
-                                    copy.secrets(),
-                                    Optional.ofNullable(deletes),
-                                    operator()));
+            String name = view.service().name();
+            Instant now = session().now().truncatedTo(ChronoUnit.SECONDS);
+            UnaryOperator<GroupDefinition> change =
+                    group -> AutoRules.changed(group, name, service -> changed(service, now));
+            if (dryRun.on) {
+                return DryRun.of(
+                        this,
+                        view.group(),
+                        change,
+                        "Change " + describe(view.service()) + "." + plan(changed(view.service(), now)));
+            }
+            String done = "auto-service " + name + " was changed; this applies from its next run"
+                    + (copy.secrets().isPresent() ? ", and not to snapshots that it has already sent" : "");
+            return session().await(operations().services().changeService(view.group(), change, done, operator()));
+        }
+
+        private AutoService changed(AutoService service, Instant now) {
+            AutoService kept = service.withCopyOptions(copy.keepDeleted(), copy.secrets());
+            AutoService limited = copy.retention().map(kept::withRetention).orElse(kept);
+            AutoService deleting = deletes == null ? limited : limited.withDeletes(deletes);
+            return at == null || at.equals(service.schedule()) ? deleting : deleting.withSchedule(at, now);
+        }
+
+        private static String plan(AutoService service) {
+            return " It runs at \"" + service.schedule() + "\" in the time zone " + service.zone() + "."
+                    + Show.keeps(service).map(kept -> " It keeps " + kept + ".").orElse("");
         }
     }
 
@@ -653,8 +682,14 @@ final class AutoCommands extends CommandGroup {
             description = "Remove an auto-service, and stop any run in progress. Its snapshots and copies are kept.",
             footer = {"", "Example: sfo auto destroy g1 nightly"})
     static final class Destroy extends OnService {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Override
         protected Answer run() {
+            if (dryRun.on) {
+                return preview("Remove", " A run in progress is stopped. Its snapshots and copies are kept.");
+            }
             ServiceView view = found();
             String question = "Remove auto-service " + view.service().name() + " from group " + view.group() + "?";
             return session().confirmed(question, yes) ? act(Requests.ServiceVerb.DESTROY) : Session.unchanged();

@@ -9,6 +9,7 @@ import picocli.CommandLine.Option;
 import sfo.agent.cli.command.Session;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.SecretFile;
+import sfo.protocol.model.Invalid;
 
 /** The option that says where to read a new password from. The password itself is never passed on the command line. */
 final class PasswordSource {
@@ -70,8 +71,10 @@ final class PasswordSource {
         if (password.isEmpty()
                 || password.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES
                 || password.chars().anyMatch(Character::isISOControl)) {
-            throw new Session.Usage("expected a password of 1 to " + MAX_BYTES
-                    + " bytes without control characters. No changes were made.");
+            throw Invalid.option(
+                    "--password",
+                    "expected a password of 1 to " + MAX_BYTES
+                            + " bytes without control characters. No changes were made.");
         }
         return password;
     }

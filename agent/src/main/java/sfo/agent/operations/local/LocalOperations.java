@@ -6,7 +6,6 @@ import sfo.agent.group.GroupsPart;
 import sfo.agent.join.JoinService;
 import sfo.agent.join.Renewals;
 import sfo.agent.monitor.ActionLog;
-import sfo.agent.monitor.CommandLog;
 import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
@@ -93,8 +92,7 @@ public record LocalOperations(
             Optional<JoinService> join,
             AlertOperations alerts,
             SharedSettingsOperations sharedSettings,
-            ActionLog actions,
-            CommandLog commands) {
+            ActionLog actions) {
         GroupAccess access = new GroupAccess(agent, part);
         HealthChecks health = new HealthChecks(part, access);
         Discovery discovery = new Discovery(part.runner(), access);
@@ -104,7 +102,7 @@ public record LocalOperations(
         LocalShares shares = new LocalShares(part, access, peers);
         LocalServices services = new LocalServices(part, access, appliance);
         LocalBackups backups = new LocalBackups(agent, part, access, health, shares);
-        LocalFailovers failovers = new LocalFailovers(agent, part, access, health, discovery, actions, commands);
+        LocalFailovers failovers = new LocalFailovers(agent, part, access, health, discovery, actions);
         LocalSnapshots snapshots = new LocalSnapshots(part, access, peers);
         LocalMonitoring monitoring = new LocalMonitoring(agent, part, access, health, appliance, services, backups);
         return new LocalOperations(
@@ -143,7 +141,10 @@ public record LocalOperations(
                                 access.self(),
                                 failovers,
                                 snapshots,
-                                () -> List.of(snapshots.requests(), actions.changes(), commands.digest()))),
+                                () -> List.of(
+                                        snapshots.requests(),
+                                        actions.changes(),
+                                        part.history().revision()))),
                 alerts,
                 sharedSettings,
                 agent.settings());

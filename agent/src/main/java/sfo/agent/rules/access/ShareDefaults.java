@@ -118,10 +118,9 @@ public final class ShareDefaults {
 
     /** @param options those that admit the local network */
     static Invalid noAudience(String kind, String name, String options) {
-        return new Invalid(
-                kind,
-                name,
-                "the clients that may use it; repeat the command with " + options
+        return Invalid.option(
+                "--client",
+                kind + " \"" + name + "\": expected the clients that may use it; repeat the command with " + options
                         + ", or with --everyone to admit every host that can reach the address"
                         + " (in a group file: clients or everyone)");
     }

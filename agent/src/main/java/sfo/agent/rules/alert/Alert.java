@@ -28,6 +28,7 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
          * an alert is raised.
          */
         SERVICE_OVERDUE(40),
+        APPLIANCE_DUPLICATED(0),
         RAID_DEGRADED(0),
         BLOCKS_REPAIRED(0),
         BLOCKS_OVERWRITTEN(0),
@@ -46,6 +47,10 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
         Kind(int delaySeconds) {
             this.delaySeconds = delaySeconds;
         }
+    }
+
+    Alert as(Severity other) {
+        return new Alert(kind, subject, other, summary, detail, command);
     }
 
     String key() {

@@ -4,14 +4,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.alert.Alert.Kind;
 import sfo.agent.rules.alert.Alert.Severity;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.history.HistoryRules;
 import sfo.agent.rules.service.OverdueRules;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Health;
@@ -36,6 +37,9 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
             .or(ReasonCode.STANDBY_FAULT::isOf)
             .and(reason -> !reason.resource().isEmpty() && !reason.resource().startsWith("unit:"))
             .or(ReasonCode.DISK_UNWRITABLE::isOf);
+
+    private static final Set<Kind> OF_AN_ABSENCE =
+            Set.of(Kind.MIRROR_DEGRADED, Kind.FAILOVER_NOT_READY, Kind.AUTO_FAILOVER_UNAVAILABLE, Kind.BACKUP_STALE);
 
     private static final int REASONS_SHOWN = 5;
 
@@ -92,6 +96,14 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                                 Kind.AUTO_FAILOVER_UNAVAILABLE,
                                 Severity.WARNING,
                                 "automatic failover of group %s is unavailable",
+                                "sfo status")
+                        .ifPresent(alerts::add);
+                found(
+                                group,
+                                ReasonCode.APPLIANCE_DUPLICATED,
+                                Kind.APPLIANCE_DUPLICATED,
+                                Severity.CRITICAL,
+                                "two machines answer as one appliance of group %s",
                                 "sfo status")
                         .ifPresent(alerts::add);
                 found(
@@ -153,7 +165,54 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         seen.services().forEach(service -> failed(service).ifPresent(alerts::add));
         seen.services().forEach(service -> overdue(seen, service).ifPresent(alerts::add));
         certificate(seen).ifPresent(alerts::add);
-        return alerts;
+        return alerts.stream()
+                .map(alert -> isPlanned(seen, alert) ? alert.as(Severity.INFO) : alert)
+                .toList();
+    }
+
+    /** Whether the alert only says that an appliance in maintenance is down, or follows from that. */
+    private static boolean isPlanned(Observation seen, Alert alert) {
+        Predicate<String> resting = appliance -> seen.down().contains(appliance)
+                && seen.status().groups().stream()
+                        .anyMatch(group -> group.definition().maintenance().contains(appliance));
+        return alert.kind() == Kind.APPLIANCE_DOWN
+                ? alert.severity() == Severity.WARNING && resting.test(alert.subject())
+                : followsFromTheAbsenceOf(resting, seen, alert);
+    }
+
+    /**
+     * Whether the alert is only a consequence of another one. It is listed, but not sent.
+     *
+     * @param all the alerts that hold
+     */
+    public static boolean isExplained(Observation seen, Alert alert, List<Alert> all) {
+        boolean resyncing = (alert.kind() == Kind.FAILOVER_NOT_READY || alert.kind() == Kind.AUTO_FAILOVER_UNAVAILABLE)
+                && groupOf(seen, alert)
+                        .flatMap(group -> group.mirrors().stream())
+                        .anyMatch(mirror -> mirror.resync().isPresent());
+        return resyncing
+                || followsFromTheAbsenceOf(
+                        appliance -> all.stream()
+                                .anyMatch(other -> other.kind() == Kind.APPLIANCE_DOWN
+                                        && other.subject().equals(appliance)),
+                        seen,
+                        alert);
+    }
+
+    private static boolean followsFromTheAbsenceOf(Predicate<String> absent, Observation seen, Alert alert) {
+        return OF_AN_ABSENCE.contains(alert.kind())
+                && alert.severity() != Severity.CRITICAL
+                && (absent.test(alert.subject())
+                        || groupOf(seen, alert)
+                                .flatMap(group -> group.definition().replicaHolders().stream())
+                                .anyMatch(absent));
+    }
+
+    private static Stream<Views.GroupView> groupOf(Observation seen, Alert alert) {
+        return seen.status().groups().stream()
+                .filter(group -> alert.subject()
+                        .split("/", 2)[0]
+                        .equals(group.definition().name()));
     }
 
     /**
@@ -460,35 +519,25 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     }
 
     /**
-     * Returns a notice for each operation that has newly ended. {@code known} holds the end times seen so far, by saga
-     * ID.
+     * Returns a notice for each operation that has newly ended. A stop that succeeds gets none, because it only follows
+     * from a reboot or another appliance's failover.
      *
-     * <p>A saga ends a second time when its group is released. That is reported for an undo or a move. It is not
-     * reported if the cause is a reboot or a higher claim, which is unrelated to the original operation.
+     * @param known the keys of the operations whose end has been seen
      */
-    public static List<Notice> ended(Observation seen, Map<String, Instant> known, Instant agentStarted) {
+    public static List<Notice> ended(Observation seen, Set<String> known) {
         return seen.operations().stream()
-                .filter(saga -> !(saga.reopened()
-                        && saga.state().equals("UNDONE")
-                        && (known.containsKey(saga.id()) || saga.started().isBefore(agentStarted))))
-                .flatMap(saga -> saga.ended().filter(at -> !at.equals(known.get(saga.id()))).stream()
-                        .map(at -> new Notice(Notice.State.EVENT, ended(saga), at)))
+                .filter(saga -> !known.contains(HistoryRules.key(saga))
+                        && !(saga.reopened() && saga.state().equals("DONE")))
+                .flatMap(saga -> saga.ended().stream().map(at -> new Notice(Notice.State.EVENT, ended(saga), at)))
                 .toList();
     }
 
     private static Alert ended(Views.SagaView saga) {
-        String kind = saga.kind().substring(saga.kind().lastIndexOf(' ') + 1);
-        boolean left = saga.kind().contains(",");
         Severity severity = saga.state().equals("NEEDS_ATTENTION") ? Severity.CRITICAL : Severity.INFO;
         String outcome = severity == Severity.CRITICAL
                 ? "needs attention"
-                : saga.state().equals("DONE")
-                        ? "succeeded"
-                        : left ? "ended on this appliance" : "was rolled back or stopped";
-        // Give no details for an undo or a move. The appliance that serves the group afterwards reports the outcome, as
-        // a handover or a resume.
-        String detail =
-                left ? "" : "Started by " + saga.operator() + (saga.reason().isEmpty() ? "." : ": " + saga.reason());
+                : saga.state().equals("DONE") ? "succeeded" : "was rolled back or stopped";
+        String detail = "Started by " + saga.operator() + (saga.reason().isEmpty() ? "." : ": " + saga.reason());
         List<String> failed = saga.steps().stream()
                 .filter(step -> !step.detail().isEmpty() && !saga.state().equals("DONE"))
                 .map(step -> step.title() + ": " + step.detail())
@@ -497,7 +546,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 Kind.OPERATION_ENDED,
                 saga.group(),
                 severity,
-                kind + " of group " + saga.group() + " " + outcome,
+                saga.kind() + " of group " + saga.group() + " " + outcome,
                 Stream.of(List.of(detail), failed, saga.openItems())
                         .flatMap(List::stream)
                         .collect(Collectors.joining("\n"))

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import sfo.protocol.peer.Finding;
 
 /**
@@ -27,8 +28,17 @@ public record AlertTracker(Map<String, Entry> entries) {
      * @param changed when the condition last appeared or disappeared
      * @param raised when the alert was raised; empty if it is not active
      * @param returns how often the condition raised the alert or came back while it was raised
+     * @param unexplained since when the condition has held without another alert that explains it
+     * @param sent whether a notice was sent since the alert was raised
      */
-    public record Entry(Alert alert, boolean holds, long changed, Optional<Instant> raised, int returns) {}
+    public record Entry(
+            Alert alert,
+            boolean holds,
+            long changed,
+            Optional<Instant> raised,
+            int returns,
+            long unexplained,
+            boolean sent) {}
 
     public record Result(AlertTracker next, List<Notice> notices) {}
 
@@ -39,12 +49,15 @@ public record AlertTracker(Map<String, Entry> entries) {
     public static AlertTracker of(List<ActiveAlert> active, long now) {
         Map<String, Entry> entries = new LinkedHashMap<>();
         active.forEach(a -> entries.put(
-                a.alert().key(), new Entry(a.alert(), false, now + STARTUP_MILLIS, Optional.of(a.since()), 0)));
+                a.alert().key(),
+                new Entry(a.alert(), false, now + STARTUP_MILLIS, Optional.of(a.since()), 0, now, true)));
         return new AlertTracker(entries);
     }
 
+    /** The alerts that were sent and have not cleared. */
     public List<ActiveAlert> active() {
         return entries.values().stream()
+                .filter(Entry::sent)
                 .flatMap(entry -> entry.raised().map(since -> new ActiveAlert(entry.alert(), since)).stream())
                 .sorted(Comparator.comparing((ActiveAlert a) -> a.alert().severity())
                         .thenComparing(a -> a.alert().kind()))
@@ -72,15 +85,17 @@ public record AlertTracker(Map<String, Entry> entries) {
                 !entry.holds());
     }
 
-    public Result on(List<Alert> conditions, long now, Instant wall) {
+    /** @param explained the conditions to raise without a notice */
+    public Result on(List<Alert> conditions, Predicate<Alert> explained, long now, Instant wall) {
         Map<String, Entry> next = new LinkedHashMap<>();
         List<Notice> notices = new ArrayList<>();
         for (Alert alert : conditions) {
             next.computeIfAbsent(
                     alert.key(),
                     key -> present(
-                            entries.getOrDefault(key, new Entry(alert, true, now, Optional.empty(), 0)),
+                            entries.getOrDefault(key, new Entry(alert, true, now, Optional.empty(), 0, now, false)),
                             alert,
+                            explained.test(alert),
                             now,
                             wall,
                             notices));
@@ -93,29 +108,40 @@ public record AlertTracker(Map<String, Entry> entries) {
         return new Result(new AlertTracker(next), notices);
     }
 
-    private static Entry present(Entry was, Alert alert, long now, Instant wall, List<Notice> notices) {
+    private static Entry present(
+            Entry was, Alert alert, boolean explained, long now, Instant wall, List<Notice> notices) {
         long since = was.holds() ? was.changed() : now;
-        boolean raises = was.raised().isEmpty() && now - since >= alert.kind().delaySeconds * 1000L;
+        long unexplained = was.holds() && !explained ? was.unexplained() : now;
+        long delay = alert.kind().delaySeconds * 1000L;
+        boolean raises = was.raised().isEmpty() && now - since >= delay;
+        Optional<Instant> raised = raises ? Optional.of(wall) : was.raised();
         // Notify again if the severity has risen, for example if the active appliance fails while its standby is
         // already down.
-        boolean worse = was.raised().isPresent()
-                && alert.severity().compareTo(was.alert().severity()) < 0;
-        Optional<Instant> raised = raises ? Optional.of(wall) : was.raised();
-        if (raises || worse) {
+        boolean sends = was.sent()
+                ? alert.severity().compareTo(was.alert().severity()) < 0
+                : raised.isPresent() && !explained && now - unexplained >= delay;
+        if (sends) {
             notices.add(new Notice(Notice.State.FIRING, alert, raised.orElseThrow()));
         }
         boolean again = raises || (!was.holds() && raised.isPresent());
-        return new Entry(alert, true, since, raised, was.returns() + (again ? 1 : 0));
+        return new Entry(alert, true, since, raised, was.returns() + (again ? 1 : 0), unexplained, was.sent() || sends);
     }
 
     private static Entry absent(Entry was, long now, List<Notice> notices) {
         long since = was.holds() ? now : was.changed();
         long delay = CLEAR_MILLIS << Math.min(Math.max(0, was.returns() - 1), MAX_DOUBLINGS);
         boolean clears = was.raised().isPresent() && now - since >= delay;
-        if (clears) {
+        if (clears && was.sent()) {
             notices.add(
                     new Notice(Notice.State.CLEARED, was.alert(), was.raised().get()));
         }
-        return new Entry(was.alert(), false, since, clears ? Optional.empty() : was.raised(), was.returns());
+        return new Entry(
+                was.alert(),
+                false,
+                since,
+                clears ? Optional.empty() : was.raised(),
+                was.returns(),
+                now,
+                was.sent() && !clears);
     }
 }

@@ -10,7 +10,8 @@ import sfo.protocol.peer.Finding;
 /** Makes the one list of the cluster's findings that the status, the alert list, the metrics and the dashboard show. */
 public final class ClusterFindings {
     private static final Comparator<Finding> URGENCY = Comparator.comparing(Finding::clearing)
-            .thenComparing(finding -> !finding.severity().equals(Alert.Severity.CRITICAL.name()));
+            .thenComparing(finding -> !finding.severity().equals(Alert.Severity.CRITICAL.name()))
+            .thenComparing(finding -> finding.severity().equals(Alert.Severity.INFO.name()));
 
     private ClusterFindings() {}
 

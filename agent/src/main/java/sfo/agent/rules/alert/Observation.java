@@ -13,7 +13,7 @@ import sfo.protocol.control.Views;
  * @param down the appliances that send no heartbeats
  * @param readiness by group; a group is missing if this appliance is its witness or an operation is in progress
  * @param usage the space usage of the responding volumes that are mounted here
- * @param operations the last two operations of each group
+ * @param operations the last rows of each group's last two sagas on this appliance
  */
 public record Observation(
         Instant at,

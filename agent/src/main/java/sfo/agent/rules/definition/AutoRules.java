@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.protocol.control.Views;
@@ -55,9 +56,7 @@ public final class AutoRules {
                             + word(volume.fileSystem()) + " (sfo cdp create --fs "
                             + word(able.get(0)) + ")");
         }
-        if (Timetable.next(made.schedule(), made.zone(), made.since()).isEmpty()) {
-            throw new Invalid("schedule", made.schedule(), "a schedule that matches at least one future time");
-        }
+        needFutureTime(made);
         List<AutoService> services = new ArrayList<>(d.services());
         services.add(made);
         return d.withServices(List.copyOf(services));
@@ -95,6 +94,20 @@ public final class AutoRules {
                 : d.withServices(d.services().stream()
                         .map(s -> s.equals(was) ? s.enabled(enabled, now) : s)
                         .toList());
+    }
+
+    public static GroupDefinition changed(GroupDefinition d, String name, UnaryOperator<AutoService> change) {
+        AutoService changed = change.apply(need(d, name));
+        needFutureTime(changed);
+        return d.withServices(d.services().stream()
+                .map(service -> service.name().equals(name) ? changed : service)
+                .toList());
+    }
+
+    private static void needFutureTime(AutoService service) {
+        if (Timetable.next(service.schedule(), service.zone(), service.since()).isEmpty()) {
+            throw new Invalid("schedule", service.schedule(), "a schedule that matches at least one future time");
+        }
     }
 
     public static AutoService need(GroupDefinition d, String name) {

@@ -182,13 +182,20 @@ public final class AccountRules {
             String plain = account.substring(account.indexOf(' ') + 1);
             String name = plain.matches("\\S+") ? plain : "\"" + plain + "\"";
             String kind = account.startsWith("user ") ? "user" : "group";
-            String add = kind + "add " + (wanted == null ? "" : (kind.equals("user") ? "-u " : "-g ") + wanted + " ");
+            // An account that only the other member has must get the same ID here.
+            String remedy = wanted != null
+                    ? "on " + self + ", run: " + kind + "add " + (kind.equals("user") ? "-u " : "-g ") + wanted + " "
+                            + name
+                    : kind.equals("user")
+                            ? "correct the name, or run: sfo user add " + group.name() + " " + ShellWord.of(plain)
+                            : "correct the name, or run: sfo user set " + group.name() + " USER --group "
+                                    + ShellWord.of(plain);
             if (number == null) {
                 reasons.add(ReasonCode.ACCOUNT_MISSING.as(
                         isForced(group, account) ? Weight.BLOCKS : Weight.WARNS,
                         "share " + String.join(", ", shares) + " refers to " + account + ", which does not exist on "
                                 + self,
-                        "on " + self + ", run: " + add + name));
+                        remedy));
             } else if (wanted != null && !wanted.equals(number)) {
                 reasons.add(ReasonCode.ACCOUNT_DIFFERS.warns(
                         account + " (share " + String.join(", ", shares) + ") has ID " + number + " on " + self

@@ -175,4 +175,11 @@ public final class HostRules {
                 appliance + " could not be checked completely: " + why,
                 "try again, and see the agent's log on " + appliance);
     }
+
+    public static Reason duplicated(String appliance) {
+        return ReasonCode.APPLIANCE_DUPLICATED.warns(
+                "two machines answer as " + appliance
+                        + ", such as a virtual machine and its clone, or it was set back to a snapshot with memory",
+                "power the copy off, and remove its /etc/sfo before you connect it again; this warning ends an hour after its last answer");
+    }
 }

@@ -41,7 +41,8 @@ public record SagaState(
         Optional<SagaEvent.HandOverEnded> handOver,
         Optional<SagaEvent.AdjustIntended> adjusting,
         Optional<SagaEvent.Ended> ended,
-        List<String> evicted) {
+        List<String> evicted,
+        SagaHistory history) {
     public enum Mark {
         WAITING,
         /** The intent is stored. The step is running, or was when the agent died. */
@@ -81,7 +82,8 @@ public record SagaState(
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            List.of());
+            List.of(),
+            SagaHistory.EMPTY);
 
     public Plan plan() {
         return opened.orElseThrow().plan();
@@ -160,8 +162,34 @@ public record SagaState(
         return plan().steps().stream().filter(s -> mark(s) == mark).toList();
     }
 
-    /** Applies an event. After a gap in the ordinals, any step without a known result may have changed the host. */
     public SagaState apply(SagaEvent event) {
+        SagaState next = changedBy(event);
+        return next.opened.isEmpty() ? next : next.with(history.after(event, next));
+    }
+
+    private SagaState with(SagaHistory newHistory) {
+        return new SagaState(
+                ordinal,
+                opened,
+                before,
+                marks,
+                notes,
+                millis,
+                attempts,
+                back,
+                wasOpen,
+                why,
+                undo,
+                permitted,
+                handOver,
+                adjusting,
+                ended,
+                evicted,
+                newHistory);
+    }
+
+    /** After a gap in the ordinals, any step without a known result may have changed the host. */
+    private SagaState changedBy(SagaEvent event) {
         if (opened.isEmpty() && !(event instanceof SagaEvent.Opened)) {
             return at(event.ordinal());
         }
@@ -169,7 +197,7 @@ public record SagaState(
             return (e.first() == ordinal + 1 ? this : doubtful()).at(e.ordinal());
         }
         if (event.ordinal() != ordinal + 1) {
-            return doubtful().at(event.ordinal() - 1).apply(event);
+            return doubtful().at(event.ordinal() - 1).changedBy(event);
         }
         SagaState next = at(event.ordinal());
         if (event instanceof SagaEvent.Opened e) {
@@ -254,7 +282,8 @@ public record SagaState(
                 ended,
                 Stream.concat(evicted.stream(), newlyEvicted.stream())
                         .distinct()
-                        .toList());
+                        .toList(),
+                history);
     }
 
     private SagaState with(
@@ -278,7 +307,8 @@ public record SagaState(
                 handOver,
                 adjusting,
                 newBack == back ? ended : Optional.empty(),
-                evicted);
+                evicted,
+                history);
     }
 
     /** Runs the plan forward again for every step that is not done. Keeps the original checkpoint. */
@@ -301,7 +331,8 @@ public record SagaState(
                 handOver,
                 adjusting,
                 Optional.empty(),
-                evicted);
+                evicted,
+                history);
     }
 
     private SagaState mark(String step, Mark mark, String note, long took, int attempt) {
@@ -321,7 +352,8 @@ public record SagaState(
                 handOver,
                 adjusting,
                 ended,
-                evicted);
+                evicted,
+                history);
     }
 
     private SagaState handing(
@@ -345,7 +377,8 @@ public record SagaState(
                 newHandOver,
                 adjusting,
                 newEnded,
-                evicted);
+                evicted,
+                history);
     }
 
     /** Marks the new plan's steps as done. Steps that existed before keep their original checkpoint. */
@@ -379,7 +412,8 @@ public record SagaState(
                 handOver,
                 change,
                 ended,
-                evicted);
+                evicted,
+                history);
     }
 
     private static <V> Map<String, V> put(Map<String, V> map, String key, V value) {

@@ -1,12 +1,9 @@
 package sfo.agent.rules.saga;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
@@ -19,71 +16,13 @@ import sfo.protocol.plan.Step;
 public final class SagaViews {
     private SagaViews() {}
 
+    /** The saga's running row, or else its last one. */
     public static Views.SagaView view(SagaState state) {
-        SagaEvent.Opened opened = state.opened().orElseThrow();
-        return new Views.SagaView(
-                opened.saga(),
-                opened.plan().group(),
-                kind(state),
-                opened.claim(),
-                phase(state),
-                opened.user(),
-                Stream.of(reason(state), evictions(state))
-                        .filter(part -> !part.isEmpty())
-                        .collect(Collectors.joining("; ")),
-                opened.at(),
-                state.ended().map(SagaEvent.Ended::at),
-                steps(state),
-                opened.dossier(),
-                state.ended().map(SagaEvent.Ended::openItems).orElse(List.of()),
-                state.undo().map(SagaEvent.UndoRequested::at),
-                reopened(state),
-                state.undo().filter(SagaEvent.UndoRequested::move).isPresent()
-                        && state.handOver()
-                                .filter(SagaEvent.HandOverEnded::opened)
-                                .isPresent());
+        return state.history().rows(state).getLast();
     }
 
-    /**
-     * Whether the saga ran again after it had started serving the group. On a saga that runs forward, a non-empty
-     * {@code why} shows this, because it is set only when an undo is abandoned.
-     */
-    private static boolean reopened(SagaState state) {
-        return state.undo().isEmpty()
-                && (state.back() ? state.wasOpen() : !state.why().isEmpty());
-    }
-
-    private static String kind(SagaState state) {
-        String kind = state.opened()
-                .orElseThrow()
-                .kind()
-                .name()
-                .toLowerCase(Locale.ROOT)
-                .replace("_", "");
-        return state.undo().isPresent() ? kind + ", " + state.handOverWord() : kind;
-    }
-
-    /**
-     * The reason shown for the saga. A move reuses the saga that brought the group here, so the move's operator and
-     * reason are appended to the original reason.
-     */
-    private static String reason(SagaState state) {
-        String first = state.opened().orElseThrow().reason();
-        return state.undo()
-                .filter(SagaEvent.UndoRequested::move)
-                .map(move -> (first.isEmpty() ? "" : first + "; ") + "move to " + move.to() + " by " + move.user()
-                        + (move.reason().isEmpty() ? "" : ": " + move.reason()))
-                .orElse(first);
-    }
-
-    private static String evictions(SagaState state) {
+    static String evictions(SagaState state) {
         return state.evicted().isEmpty() ? "" : "ended to free the volumes: " + String.join(", ", state.evicted());
-    }
-
-    private static String phase(SagaState state) {
-        return state.ended()
-                .map(e -> e.outcome().name())
-                .orElseGet(() -> state.back() ? (state.undo().isPresent() ? "UNDOING" : "ROLLING_BACK") : "RUNNING");
     }
 
     public static List<Views.StepView> steps(SagaState state) {
@@ -168,7 +107,7 @@ public final class SagaViews {
 
     /**
      * Estimates a plan's duration in milliseconds from its longest chain of steps, using rough figures from small
-     * machines.
+     * machines. This is shown only while the history has no earlier run.
      */
     public static long estimate(Plan plan) {
         return plan.steps().stream().mapToLong(s -> chain(plan, s)).max().orElse(0);

@@ -125,7 +125,12 @@ class RenderTest {
                 2  servers  1      Create network namespace for g1 (failure is not fatal)
                 """);
         assertThat(OperationTables.plan(view, false, true, 80)).contains("id: servers.x");
-        assertThat(OperationTables.plan(view, true, false, 80)).contains("b hands g1 over", "STEP TO UNDO");
+        assertThat(OperationTables.plan(view, true, false, 80))
+                .contains(
+                        "b hands g1 over",
+                        "STEP ON b",
+                        "Remove network namespace",
+                        "Then the other appliance starts g1");
     }
 
     @Test
@@ -270,7 +275,7 @@ class RenderTest {
         Views.SagaView saga = new Views.SagaView(
                 "saga",
                 name,
-                "failover, undo",
+                "undo",
                 Claim.NONE,
                 "NEEDS_ATTENTION",
                 name,

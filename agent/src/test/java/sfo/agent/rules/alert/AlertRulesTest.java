@@ -7,9 +7,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.alert.Alert.Kind;
+import sfo.agent.rules.history.HistoryRules;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.MirrorState;
@@ -24,6 +26,7 @@ class AlertRulesTest {
     private Views.GroupState state = Views.GroupState.NORMAL;
     private MirrorState.Sync sync = MirrorState.Sync.REPLICATING;
     private List<String> down = List.of();
+    private String resting = "";
     private List<Reason> reasons = List.of();
     private Instant backup = NOW.minusSeconds(600);
     private long usedPercent = 89;
@@ -34,7 +37,7 @@ class AlertRulesTest {
 
     private Observation seen() {
         Views.GroupView group = new Views.GroupView(
-                Sample.group(),
+                resting.isEmpty() ? Sample.group() : Sample.group().withMaintenance(resting, true),
                 state,
                 Sample.claim(1, "a"),
                 self.equals("a"),
@@ -215,36 +218,65 @@ class AlertRulesTest {
                 List.of(),
                 Optional.empty(),
                 List.of()));
-        assertThat(AlertRules.ended(seen(), Map.of(), NOW))
+        assertThat(AlertRules.ended(seen(), Set.of()))
                 .extracting(notice -> notice.alert().summary())
                 .containsExactly("failover of group files succeeded");
-        assertThat(AlertRules.ended(seen(), Map.of("files-2", NOW), NOW)).isEmpty();
-        assertThat(AlertRules.ended(seen(), Map.of("files-2", NOW.minusSeconds(9)), NOW))
-                .hasSize(1);
+        assertThat(AlertRules.ended(seen(), Set.of(HistoryRules.key(operations.getFirst()))))
+                .isEmpty();
     }
 
     @Test
-    void aRebootDoesNotReportTheLastHandoverAsRolledBack() {
+    void aStopAfterARebootIsNotReported() {
         operations = List.of(new Views.SagaView(
-                "files-2",
+                "files-2/1",
                 "files",
-                "handover",
+                "stop",
                 Sample.claim(2, "b"),
-                "UNDONE",
-                "root",
+                "DONE",
+                "agent",
                 "",
-                NOW.minusSeconds(60),
+                NOW,
                 Optional.of(NOW),
                 List.of(),
                 Optional.empty(),
                 List.of(),
                 Optional.empty(),
-                true));
+                true,
+                false,
+                "b"));
 
-        assertThat(AlertRules.ended(seen(), Map.of(), NOW.minusSeconds(5))).isEmpty();
-        assertThat(AlertRules.ended(seen(), Map.of(), NOW.minusSeconds(90)))
-                .as("a rollback that this agent has run")
-                .hasSize(1);
+        assertThat(AlertRules.ended(seen(), Set.of())).isEmpty();
+    }
+
+    @Test
+    void aMissingStandbyExplainsADegradedMirrorButNotBlockedWrites() {
+        self = "a";
+        sync = MirrorState.Sync.SOLO;
+        assertThat(unexplained()).containsExactly(Kind.MIRROR_DEGRADED);
+        down = List.of("b");
+        assertThat(unexplained()).containsExactly(Kind.APPLIANCE_DOWN);
+        sync = MirrorState.Sync.BLOCKED;
+        assertThat(unexplained()).containsExactly(Kind.APPLIANCE_DOWN, Kind.MIRROR_DEGRADED);
+    }
+
+    private List<Kind> unexplained() {
+        return alerts().stream()
+                .filter(alert -> !AlertRules.isExplained(seen(), alert, alerts()))
+                .map(Alert::kind)
+                .toList();
+    }
+
+    @Test
+    void anApplianceThatIsDownForMaintenanceIsNoFaultUnlessItServed() {
+        self = "a";
+        sync = MirrorState.Sync.SOLO;
+        down = List.of("b");
+        resting = "b";
+        assertThat(alerts()).hasSize(2).extracting(Alert::severity).containsOnly(Alert.Severity.INFO);
+        self = "b";
+        down = List.of("a");
+        resting = "a";
+        assertThat(alerts()).hasSize(2).extracting(Alert::severity).containsOnly(Alert.Severity.CRITICAL);
     }
 
     @Test

@@ -3,7 +3,9 @@ package sfo.agent.rules.alert;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
 
@@ -11,6 +13,7 @@ class AlertTrackerTest {
     private static final Alert DOWN = alert(Alert.Kind.APPLIANCE_DOWN, Alert.Severity.WARNING);
     private static final Alert DEGRADED = alert(Alert.Kind.MIRROR_DEGRADED, Alert.Severity.WARNING);
 
+    private final Set<Alert> explained = new HashSet<>();
     private AlertTracker tracker = AlertTracker.of(List.of(), 0);
 
     private static Alert alert(Alert.Kind kind, Alert.Severity severity) {
@@ -18,7 +21,8 @@ class AlertTrackerTest {
     }
 
     private List<Notice.State> at(long seconds, Alert... conditions) {
-        AlertTracker.Result result = tracker.on(List.of(conditions), seconds * 1000, Sample.NOON.plusSeconds(seconds));
+        AlertTracker.Result result =
+                tracker.on(List.of(conditions), explained::contains, seconds * 1000, Sample.NOON.plusSeconds(seconds));
         tracker = result.next();
         return result.notices().stream().map(Notice::state).toList();
     }
@@ -73,5 +77,21 @@ class AlertTrackerTest {
         assertThat(at(30, DOWN)).isEmpty();
         assertThat(at(35, DOWN)).containsExactly(Notice.State.CLEARED);
         assertThat(tracker.active()).extracting(ActiveAlert::alert).containsExactly(DOWN);
+    }
+
+    @Test
+    void aConsequenceIsListedButSentOnlyIfItOutlastsItsCause() {
+        explained.add(DEGRADED);
+        assertThat(at(0, DEGRADED)).isEmpty();
+        assertThat(at(100, DEGRADED)).isEmpty();
+        assertThat(tracker.findings("a")).hasSize(1);
+        assertThat(at(101)).isEmpty();
+        assertThat(at(200)).as("what was not sent is not cleared").isEmpty();
+
+        assertThat(at(300, DEGRADED)).isEmpty();
+        assertThat(at(400, DEGRADED)).isEmpty();
+        explained.clear();
+        assertThat(at(414, DEGRADED)).isEmpty();
+        assertThat(at(415, DEGRADED)).hasSize(1);
     }
 }

@@ -43,11 +43,11 @@ class ClusterFindingsTest {
     void anAlertIsClearingOnceItsConditionHasEnded() {
         Alert full = new Alert(Alert.Kind.VOLUME_FULL, "g/v", Alert.Severity.WARNING, "", "", "");
         AlertTracker raised = AlertTracker.of(List.of(), 0)
-                .on(List.of(full), 0, Instant.EPOCH)
+                .on(List.of(full), _ -> false, 0, Instant.EPOCH)
                 .next();
 
         assertThat(raised.findings("a")).containsExactly(finding("VOLUME_FULL", "g/v", "WARNING", "a", false));
-        assertThat(raised.on(List.of(), 1, Instant.EPOCH).next().findings("a"))
+        assertThat(raised.on(List.of(), _ -> false, 1, Instant.EPOCH).next().findings("a"))
                 .containsExactly(finding("VOLUME_FULL", "g/v", "WARNING", "a", true));
     }
 

@@ -93,7 +93,7 @@ class ViewsTest {
         SagaState undoing = state.apply(new SagaEvent.UndoRequested(5, "a", "root", "", NOON))
                 .apply(new SagaEvent.TurnedBack(6, "undo", NOON));
         assertThat(SagaViews.view(undoing).state()).isEqualTo("UNDOING");
-        assertThat(SagaViews.view(undoing).kind()).isEqualTo("handover, undo");
+        assertThat(SagaViews.view(undoing).kind()).isEqualTo("undo");
     }
 
     @Test
@@ -182,7 +182,11 @@ class ViewsTest {
                         List.of(new Views.StepView(
                                 "one", Phase.STORAGE, "Create network namespace for one", "waiting", 0, "")),
                         opened.dossier(),
-                        List.of("mount /x: busy")));
+                        List.of("mount /x: busy"),
+                        Optional.empty(),
+                        false,
+                        false,
+                        "b"));
         assertThat(SagaViews.view(RUNNING).ended()).isEmpty();
         assertThat(SagaViews.view(RUNNING).openItems()).isEmpty();
         assertThat(SagaViews.view(RUNNING.apply(new SagaEvent.TurnedBack(3, "no", NOON)))

@@ -140,10 +140,7 @@ public record RepairLog(LocalCopy copy) {
                         Optional.of(event.at),
                         List.of(),
                         Optional.empty(),
-                        List.of(),
-                        Optional.empty(),
-                        false,
-                        false))
+                        List.of()))
                 .toList();
     }
 

@@ -19,6 +19,7 @@ import sfo.agent.group.GroupsPart;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.history.HistoryRules;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.runtime.AgentContext;
@@ -256,8 +257,21 @@ public final class GroupAccess {
             }
             CompletableFuture<Answer> reply = new CompletableFuture<>();
             part.registry().tell(new Groups.ToMember(group, new GroupMember.Wanted(wish, reply, progress)));
-            return reply;
+            return reply.thenApply(answer -> withEstimate(answer, group, wish));
         });
+    }
+
+    /** If the answer is a plan, takes its duration from earlier runs. */
+    private Answer withEstimate(Answer answer, String group, OperatorRequest wish) {
+        if (!(answer.body().orElse(null) instanceof Views.PlanView plan)) {
+            return answer;
+        }
+        boolean handOver = wish instanceof OperatorRequest.ShowPlan show
+                ? show.undo()
+                : !(wish instanceof OperatorRequest.Failover);
+        return HistoryRules.estimate(part.history().rows(), group, handOver)
+                .map(time -> answer.with(new Views.PlanView(plan.plan(), plan.hash(), time.toMillis(), plan.fence())))
+                .orElse(answer);
     }
 
     public CompletableFuture<List<String>> names() {

@@ -88,6 +88,11 @@ public final class LocalAppliance implements ApplianceOperations {
         List<Reason> faults = Stream.of(
                         standby ? DrillRules.findings(s.state().definition().orElseThrow(), drill) : List.<Reason>of(),
                         access.diskFault(),
+                        s.state().definition().orElseThrow().voters().stream()
+                                .filter(agent.hellos()::isDuplicated)
+                                .sorted()
+                                .map(HostRules::duplicated)
+                                .toList(),
                         agent.credentials().expiries().entrySet().stream()
                                 .flatMap(file -> HostRules.certificate(
                                         access.self(), file.getKey().toString(), file.getValue(), Instant.now())

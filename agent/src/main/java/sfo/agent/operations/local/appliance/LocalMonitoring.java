@@ -139,8 +139,11 @@ public final class LocalMonitoring implements MonitoringOperations {
                     all(groups.stream().map(this::readiness));
             CompletableFuture<List<Observation.VolumeUsage>> usage =
                     all(groups.stream().flatMap(this::usage));
-            CompletableFuture<List<Views.SagaView>> operations =
-                    all(groups.stream().flatMap(this::lastOperations));
+            CompletableFuture<List<Views.SagaView>> operations = all(groups.stream()
+                            .flatMap(this::lastOperations))
+                    .thenApply(sagas -> sagas.stream()
+                            .flatMap(rows -> rows.stream().skip(Math.max(0, rows.size() - 3)))
+                            .toList());
             CompletableFuture<List<Views.ServiceView>> jobs =
                     services.listServices().toCompletableFuture();
             return CompletableFuture.allOf(status, readiness, usage, operations, jobs)
@@ -272,13 +275,13 @@ public final class LocalMonitoring implements MonitoringOperations {
                 group, volume, used, used + store.getUsableSpace(), part.host().counters(group, volume));
     }
 
-    private Stream<CompletableFuture<Optional<Views.SagaView>>> lastOperations(GroupViews.Known known) {
+    private Stream<CompletableFuture<Optional<List<Views.SagaView>>>> lastOperations(GroupViews.Known known) {
         String group = known.state().definition().orElseThrow().name();
         List<String> all = known.state().operations();
         return all.stream().skip(Math.max(0, all.size() - 2)).map(id -> {
-            CompletableFuture<Views.SagaView> view = new CompletableFuture<>();
-            part.registry().tell(new Groups.ToMember(group, new GroupMember.ShowSaga(id, view)));
-            return view.thenApply(Optional::of)
+            CompletableFuture<List<Views.SagaView>> rows = new CompletableFuture<>();
+            part.registry().tell(new Groups.ToMember(group, new GroupMember.ShowSaga(id, rows)));
+            return rows.thenApply(Optional::of)
                     .completeOnTimeout(Optional.empty(), LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         });
     }

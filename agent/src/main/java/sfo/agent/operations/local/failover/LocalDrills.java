@@ -10,17 +10,20 @@ import sfo.agent.operations.DrillOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
 
 /** Runs drills on this appliance. */
 public record LocalDrills(GroupsPart part, GroupAccess access) implements DrillOperations {
     @Override
-    public CompletionStage<Answer> drill(String group, Consumer<Progress> progress) {
-        return access.ifKnown(group, known -> new DrillRunner(part.runner(), access.self()).run(known, progress));
+    public CompletionStage<Answer> drill(String group, Requests.Operator by, Consumer<Progress> progress) {
+        return access.ifKnown(
+                group, known -> new DrillRunner(part.runner(), part.history(), access.self()).run(known, by, progress));
     }
 
     @Override
     public CompletionStage<Answer> previewDrill(String group) {
         return access.ifKnown(
-                group, known -> completedFuture(new DrillRunner(part.runner(), access.self()).preview(known)));
+                group,
+                known -> completedFuture(new DrillRunner(part.runner(), part.history(), access.self()).preview(known)));
     }
 }

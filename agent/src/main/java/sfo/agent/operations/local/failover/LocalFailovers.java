@@ -15,7 +15,6 @@ import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.journal.Journal;
 import sfo.agent.monitor.ActionLog;
-import sfo.agent.monitor.CommandLog;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
@@ -49,7 +48,6 @@ public final class LocalFailovers implements FailoverOperations {
     private final HealthChecks health;
     private final Discovery discovery;
     private final ActionLog actions;
-    private final CommandLog commands;
 
     public LocalFailovers(
             AgentContext agent,
@@ -57,10 +55,8 @@ public final class LocalFailovers implements FailoverOperations {
             GroupAccess access,
             HealthChecks health,
             Discovery discovery,
-            ActionLog actions,
-            CommandLog commands) {
+            ActionLog actions) {
         this.actions = actions;
-        this.commands = commands;
         this.agent = agent;
         this.part = part;
         this.access = access;
@@ -170,8 +166,13 @@ public final class LocalFailovers implements FailoverOperations {
     }
 
     @Override
+    public List<Views.SagaView> sharedHistory() {
+        return part.history().list(List.of());
+    }
+
+    @Override
     public void addToHistory(Views.SagaView command) {
-        commands.add(List.of(command));
+        part.history().add(List.of(command));
     }
 
     @Override
@@ -186,18 +187,14 @@ public final class LocalFailovers implements FailoverOperations {
     private CompletionStage<Answer> historyOf(Optional<String> group) {
         return access.snapshots().thenCompose(all -> {
             List<CompletableFuture<List<Views.SagaView>>> sagas = new ArrayList<>();
-            sagas.add(CompletableFuture.completedFuture(actions.history(group)));
-            sagas.add(CompletableFuture.completedFuture(commands.rows().stream()
-                    .filter(row -> row.group().isEmpty()
-                            || group.map(row.group()::equals).orElse(true))
-                    .toList()));
+            sagas.add(CompletableFuture.completedFuture(actions.rows()));
             for (GroupViews.Known s : all) {
                 String name = s.state().definition().map(GroupDefinition::name).orElse("");
                 if (group.isEmpty() || group.get().equals(name)) {
                     for (String saga : s.state().history()) {
-                        CompletableFuture<Views.SagaView> view = new CompletableFuture<>();
+                        CompletableFuture<List<Views.SagaView>> view = new CompletableFuture<>();
                         part.registry().tell(new Groups.ToMember(name, new GroupMember.ShowSaga(saga, view)));
-                        sagas.add(view.thenApply(List::of));
+                        sagas.add(view);
                     }
                     s.state().definition().stream()
                             .filter(definition -> definition.members().contains(access.self()))
@@ -214,13 +211,21 @@ public final class LocalFailovers implements FailoverOperations {
             }
             return CompletableFuture.allOf(sagas.toArray(CompletableFuture[]::new))
                     .orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS)
-                    .thenApply(done -> sagas.stream()
-                            .flatMap(some -> some.join().stream())
-                            .sorted((a, b) -> b.started().compareTo(a.started()))
-                            .toList())
+                    .thenApply(done ->
+                            sagas.stream().flatMap(some -> some.join().stream()).toList())
+                    .thenApply(local -> listed(local, group))
                     .thenApply(views ->
                             Answer.done(views.size() == 1 ? "1 operation" : views.size() + " operations", views));
         });
+    }
+
+    /** Also shares the local rows that nothing has added yet, such as repairs and the operations of older releases. */
+    private List<Views.SagaView> listed(List<Views.SagaView> local, Optional<String> group) {
+        part.history().add(local);
+        return part.history().list(local).stream()
+                .filter(row ->
+                        row.group().isEmpty() || group.map(row.group()::equals).orElse(true))
+                .toList();
     }
 
     private List<Views.SagaView> repairsOf(String group, Volume volume) {

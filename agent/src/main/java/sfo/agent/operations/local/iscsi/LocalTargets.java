@@ -131,6 +131,18 @@ public final class LocalTargets implements TargetOperations {
                         .resolveLun(group, GrowthRules.lun(definition, target, number), version, Call.within(LIMIT)));
     }
 
+    @Override
+    public CompletionStage<Answer> checkRoom(String group, List<Lun> luns) {
+        return part.runner().blocking(() -> {
+            try {
+                part.host().lunFiles().needRoom(group, luns, Call.within(LIMIT));
+                return Answer.done("");
+            } catch (HostException e) {
+                return Answer.refused(e.getMessage() + ". No changes were made.", List.of());
+            }
+        });
+    }
+
     private static Optional<Path> secret(Optional<Requests.Chap> chap) {
         return chap.map(Requests.Chap::secret).map(Path::of);
     }

@@ -136,32 +136,9 @@ public final class LocalServices implements ServiceOperations {
     }
 
     @Override
-    public CompletionStage<Answer> setCopyOptions(
-            String group,
-            String name,
-            Optional<Integer> keepDeleted,
-            Optional<AutoService.Retention> retention,
-            Optional<Boolean> secrets,
-            Optional<Boolean> deletes,
-            Operator by) {
-        UnaryOperator<GroupDefinition> change = d -> {
-            AutoService kept = AutoRules.need(d, name).withCopyOptions(keepDeleted, secrets);
-            AutoService limited = retention.map(kept::withRetention).orElse(kept);
-            AutoService changed = deletes.map(limited::withDeletes).orElse(limited);
-            return d.withServices(d.services().stream()
-                    .map(service -> service.name().equals(name) ? changed : service)
-                    .toList());
-        };
-        return access.ifPossible(
-                group,
-                change,
-                now -> access.change(
-                        group,
-                        change,
-                        "auto-service " + name
-                                + " was changed; this applies from its next run"
-                                + (secrets.isPresent() ? ", and not to snapshots that it has already sent" : ""),
-                        by));
+    public CompletionStage<Answer> changeService(
+            String group, UnaryOperator<GroupDefinition> change, String done, Operator by) {
+        return access.ifPossible(group, change, now -> access.change(group, change, done, by));
     }
 
     /** Runs the service even if it is disabled. */

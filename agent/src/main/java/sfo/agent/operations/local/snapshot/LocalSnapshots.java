@@ -31,6 +31,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.exec.DaemonThreads;
+import sfo.ops.snapshot.files.Tree;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -319,31 +320,65 @@ public final class LocalSnapshots implements SnapshotOperations {
             Requests.Operator by,
             Consumer<Progress> progress) {
         return ifActive(group, by, (definition, state) -> {
-            Optional<SnapshotView> found = arguments.from().isPresent()
-                    ? Optional.empty()
-                    : Optional.of(find(definition, volume, arguments.snapshot()).get(0));
-            List<Views.SurveyView> surveys = surveys(definition);
-            Path root = access.mountPoint(group, volume);
-            SnapshotRestore request = SnapshotRules.request(
-                    definition,
-                    volume,
-                    found.map(SnapshotView::id).orElse(""),
-                    arguments,
-                    new SnapshotRules.Mount(
-                            root.toString(),
-                            path -> Files.isDirectory(Path.of(root + path), LinkOption.NOFOLLOW_LINKS)),
-                    state.claim(),
-                    state.skipped(),
-                    surveys,
-                    by);
-            List<Reason> against = SnapshotRules.againstRestore(surveys);
-            if (!against.isEmpty()) {
-                return refused(against);
-            }
-            return found.isEmpty()
-                    ? restoreFromCopy(request, arguments.from().orElseThrow(), arguments.snapshot(), dryRun, progress)
-                    : restoreFromSnapshot(request, found.get(), definition, surveys, dryRun, progress);
-        });
+                    try {
+                        return restore(definition, state, volume, arguments, dryRun, by, progress);
+                    } catch (VolumeSnapshots.OtherSpelling e) {
+                        return restore(
+                                definition,
+                                state,
+                                volume,
+                                arguments.withPath(e.path.substring(1)),
+                                dryRun,
+                                by,
+                                progress);
+                    }
+                })
+                .whenComplete((_, _) -> {
+                    if (!dryRun) {
+                        var _ = history(part.host(), group, volume).thenAccept(part.history()::add);
+                    }
+                });
+    }
+
+    private Answer restore(
+            GroupDefinition definition,
+            GroupState state,
+            String volume,
+            SnapshotRules.Arguments arguments,
+            boolean dryRun,
+            Requests.Operator by,
+            Consumer<Progress> progress)
+            throws HostException {
+        Optional<SnapshotView> found = arguments.from().isPresent()
+                ? Optional.empty()
+                : Optional.of(find(definition, volume, arguments.snapshot()).get(0));
+        List<Views.SurveyView> surveys = surveys(definition);
+        Path root = access.mountPoint(definition.name(), volume);
+        SnapshotRestore request = SnapshotRules.request(
+                definition,
+                volume,
+                found.map(SnapshotView::id).orElse(""),
+                arguments,
+                new SnapshotRules.Mount(
+                        root.toString(), path -> Files.isDirectory(Path.of(root + path), LinkOption.NOFOLLOW_LINKS)),
+                state.claim(),
+                state.skipped(),
+                surveys,
+                by);
+        List<Reason> against = SnapshotRules.againstRestore(surveys);
+        if (!against.isEmpty()) {
+            return refused(against);
+        }
+        Answer answer = found.isEmpty()
+                ? restoreFromCopy(request, arguments.from().orElseThrow(), arguments.snapshot(), dryRun, progress)
+                : restoreFromSnapshot(request, found.get(), definition, surveys, dryRun, progress);
+        return dryRun && answer.exit() == ExitCode.DONE && !request.to().equals(request.path())
+                ? new Answer(
+                        answer.exit(),
+                        "The copy will be " + root + request.to() + ".\n" + answer.text(),
+                        answer.reasons(),
+                        answer.body())
+                : answer;
     }
 
     private Answer restoreFromSnapshot(
@@ -359,7 +394,7 @@ public final class LocalSnapshots implements SnapshotOperations {
                             request,
                             "snapshot " + snapshot.name() + " on "
                                     + snapshot.appliance().orElseThrow(),
-                            host().unpacking(members.parts(snapshot, request.path())),
+                            host().unpacking(members.parts(snapshot, Tree.plainPart(request.path()))),
                             dryRun,
                             progress);
         }
@@ -390,7 +425,7 @@ public final class LocalSnapshots implements SnapshotOperations {
                         .filter(copy -> copy.manifest().service().volume().equals(request.volume()))
                         .toList();
         SiteCopies.Copy state = CopyStates.at(time, states, SiteCopies.Copy::manifest, request.group(), location);
-        String path = request.path().substring(1);
+        String path = Tree.plainPart(request.path()).substring(1);
         if (!state.manifest().covers(request.volume(), path)) {
             throw new Invalid(
                     "--path",

@@ -159,12 +159,17 @@ public sealed interface Input {
      * @param present the other connections that the same server has open
      * @param used the tokens whose directories exist
      */
-    record ShareObserved(String id, String connection, List<String> present, List<String> used, String fault)
+    record ShareObserved(
+            String id, String connection, List<String> present, List<String> used, String fault, boolean wrongPassword)
             implements Input {
         public static final ShareObserved NOTHING = failed("", "");
 
         public static ShareObserved failed(String id, String fault) {
-            return new ShareObserved(id, "", List.of(), List.of(), fault);
+            return new ShareObserved(id, "", List.of(), List.of(), fault, false);
+        }
+
+        public static ShareObserved refused(String id, String fault) {
+            return new ShareObserved(id, "", List.of(), List.of(), fault, true);
         }
     }
 

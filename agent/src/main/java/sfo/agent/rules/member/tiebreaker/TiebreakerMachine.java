@@ -20,6 +20,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ShellWord;
 import sfo.protocol.model.Ticket;
 import sfo.protocol.model.Tiebreaker;
 import sfo.protocol.peer.GroupMessage.Beat;
@@ -339,7 +340,10 @@ public final class TiebreakerMachine {
                         ? "bring " + peer()
                                 + " back; or, if you have verified that it is powered off, to serve without any writes that it accepted alone, run: sfo failover "
                                 + context.group() + " --override \"REASON\" --accept-loss"
-                        : "it returns by itself when both members reach each other and " + url()));
+                        : share.wrongPassword()
+                                ? "write the share's current login to FILE, then run: sfo group set " + context.group()
+                                        + " --tiebreaker " + ShellWord.of(url()) + " --tiebreaker-credentials FILE"
+                                : "it returns by itself when both members reach each other and " + url()));
     }
 
     /** Why the tie-breaker refuses a failover of this group. */

@@ -170,8 +170,8 @@ public class MovePreparationTest {
         b.hears(sent(a, GroupMessage.Permit.class));
 
         assertThat(b.opened().order().by()).isEqualTo(new Requests.Operator(0, "eve", "move from a: kernel update"));
-        assertThat(SagaViews.view(released()).kind()).isEqualTo("start, move");
-        assertThat(SagaViews.view(released()).reason()).isEqualTo("move to b by eve: kernel update");
+        assertThat(SagaViews.view(released()).kind()).isEqualTo("move");
+        assertThat(SagaViews.view(released()).reason()).isEqualTo("kernel update (to b)");
     }
 
     @Test
