@@ -8,8 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Engine;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Share;
@@ -69,7 +71,16 @@ final class Samples {
                 List.of(),
                 new Settings.Adapters(Optional.empty()),
                 "127.0.0.1",
-                b);
+                b,
+                false,
+                0,
+                Settings.SNAPSHOT_EVERY,
+                true,
+                new Settings.Joining(Optional.empty(), Optional.empty(), Settings.Joining.PORT),
+                Monitoring.OFF,
+                List.of(),
+                Engine.BUILTIN,
+                true);
     }
 
     static Settings settings(String appliance, Path data, Settings.Tls tls) {

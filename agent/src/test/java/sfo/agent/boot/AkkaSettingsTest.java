@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
+import sfo.protocol.model.Engine;
 
 class AkkaSettingsTest {
     private static final Settings SETTINGS = new Settings(
@@ -22,7 +24,16 @@ class AkkaSettingsTest {
             List.of(),
             new Settings.Adapters(Optional.empty()),
             "127.0.0.9",
-            new Settings.Backups(Duration.ofMinutes(5), 20, Duration.ofHours(1)));
+            new Settings.Backups(Duration.ofMinutes(5), 20, Duration.ofHours(1)),
+            false,
+            0,
+            Settings.SNAPSHOT_EVERY,
+            true,
+            new Settings.Joining(Optional.empty(), Optional.empty(), Settings.Joining.PORT),
+            Monitoring.OFF,
+            List.of(),
+            Engine.BUILTIN,
+            true);
 
     @Test
     void passesSettingsToAkka() {

@@ -39,6 +39,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
+import sfo.testing.Make;
 
 @Timeout(20)
 class CommandRunnerTest {
@@ -300,8 +301,13 @@ class CommandRunnerTest {
                 .as(script.err::toString)
                 .isZero();
         assertThat(agent.asked)
-                .containsExactly(
-                        new Requests.TermsChange("g1", Optional.of(Optional.empty()), List.of("w"), List.of()));
+                .containsExactly(new Requests.TermsChange(
+                        "g1",
+                        Optional.of(Optional.empty()),
+                        List.of("w"),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty()));
         FakeConsole person = FakeConsole.person("yes");
         assertThat(person.types(agent, "group set g1 --lease 10 --witness w")).isZero();
         assertThat(person.questions).singleElement().asString().contains("g1", "10 s", "witnesses w");
@@ -494,7 +500,8 @@ class CommandRunnerTest {
                                         true,
                                         false,
                                         List.of("10.77.0.0/24"),
-                                        Map.of("PrivilegedPort", "true")))),
+                                        Map.of("PrivilegedPort", "true"))),
+                                false),
                         new Requests.ShareChange(
                                 "g1",
                                 "docs",
@@ -662,7 +669,7 @@ class CommandRunnerTest {
                 FakeOperations.NOW,
                 Optional.of(30),
                 Optional.empty());
-        AutoService cold = new AutoService(
+        AutoService cold = Make.autoService(
                 "cold",
                 AutoService.Kind.TIER,
                 "tank",

@@ -72,6 +72,7 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.TiebreakerRequest.Login;
+import sfo.testing.Make;
 
 /** A fake agent on b, the standby of group g1, which is active on a. Records the requests that it receives. */
 public final class FakeOperations
@@ -101,7 +102,7 @@ public final class FakeOperations
     final List<Progress> progress = new ArrayList<>();
     volatile List<Views.ServiceView> services = List.of(new Views.ServiceView(
             "g1",
-            new AutoService(
+            Make.autoService(
                     "nightly",
                     AutoService.Kind.SNAP,
                     "tank",
@@ -186,7 +187,10 @@ public final class FakeOperations
                         Reason.Weight.LOSSY,
                         "the replica of tank on b lost its primary 12 minutes ago; what a wrote since is not here",
                         "sfo failover " + definition.name() + " --accept-loss, or bring a back")),
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false);
     }
 
     public static Views.BackupView backup(long sequence) {
@@ -216,15 +220,17 @@ public final class FakeOperations
                 "0.1.0",
                 "boot-1",
                 List.of(
-                        new Views.MemberView("a", "10.77.0.11:7800", stateOfA, false, false, Optional.of(lastHelloOfA)),
-                        new Views.MemberView("b", "10.77.0.12:7800", "up", true, true, Optional.of(NOW))),
-                List.copyOf(groups)));
+                        new Views.MemberView(
+                                "a", "10.77.0.11:7800", stateOfA, false, false, Optional.of(lastHelloOfA), false),
+                        new Views.MemberView("b", "10.77.0.12:7800", "up", true, true, Optional.of(NOW), false)),
+                List.copyOf(groups),
+                Optional.empty()));
     }
 
     @Override
     public CompletionStage<List<Views.SurveyView>> survey(List<String> appliances, boolean storage) {
         return completedFuture(appliances.stream()
-                .map(a -> new Views.SurveyView(
+                .map(a -> Make.surveyView(
                                 a,
                                 List.of(
                                         new Views.NicView(

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import sfo.agent.failover.FailoverSaga.Command;
 import sfo.agent.failover.FailoverSaga.Told;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -174,7 +175,7 @@ class FailoverSagaTest {
         CountDownLatch go = hold("revert more");
         ActorRef<Command> actor = start("boot");
         await().until(() -> host.changes().contains("revert more"));
-        actor.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "a is back")));
+        actor.tell(new FailoverSaga.Submit(MakeFacts.undo("a", "root", "a is back")));
         ask(actor);
         assertThat(host.changes()).containsExactly("revert more");
         go.countDown();
@@ -269,7 +270,7 @@ class FailoverSagaTest {
         open(actor, Kind.FAILOVER, ONE);
         ended();
         JOURNAL.failNextPersisted("saga-" + saga);
-        actor.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "")));
+        actor.tell(new FailoverSaga.Submit(MakeFacts.undo("a", "root", "")));
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.DONE);
         assertThat(host.there).containsExactly("one");
     }
@@ -432,7 +433,7 @@ class FailoverSagaTest {
         ActorRef<Command> ref = start("boot");
         open(ref, Kind.FAILOVER, ONE, TWO, OPEN);
         ended();
-        ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "a is back")));
+        ref.tell(new FailoverSaga.Submit(MakeFacts.undo("a", "root", "a is back")));
         Told.WantsHandOver wants = awaitTold(Told.WantsHandOver.class);
         assertThat(host.there).isEmpty();
         assertThat(wants.state().undo().orElseThrow().to()).isEqualTo("a");
@@ -471,12 +472,12 @@ class FailoverSagaTest {
     @Test
     void ignoresDuplicateRequests() {
         ActorRef<Command> ref = start("boot");
-        ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "too early")));
+        ref.tell(new FailoverSaga.Submit(MakeFacts.undo("a", "root", "too early")));
         open(ref, Kind.FAILOVER, ONE);
         ended();
         open(ref, Kind.FAILOVER, ONE, TWO);
-        ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "")));
-        ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "again")));
+        ref.tell(new FailoverSaga.Submit(MakeFacts.undo("a", "root", "")));
+        ref.tell(new FailoverSaga.Submit(MakeFacts.undo("a", "root", "again")));
         awaitTold(Told.WantsHandOver.class);
         ref.tell(new FailoverSaga.Submit(new SagaInput.HandedOver(false, "a is gone")));
         ref.tell(new FailoverSaga.Submit(new SagaInput.HandedOver(true, "late")));

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import sfo.agent.failover.FailoverSaga.Command;
 import sfo.agent.failover.FailoverSaga.Told;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -77,7 +78,7 @@ class SagaEventsTest {
                 .isEqualTo(SagaEvent.Outcome.DONE);
         assertReadAsWritten();
 
-        SagaInput undo = new SagaInput.Undo("a", "root", "a is back");
+        SagaInput undo = MakeFacts.undo("a", "root", "a is back");
         assertThat(first(new FailoverSaga.Submit(undo))).isInstanceOf(SagaEvent.UndoRequested.class);
         told(Told.WantsHandOver.class);
         assertReadAsWritten();

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.control.Answer;
@@ -103,10 +104,10 @@ class HandOverTest {
         agents.cutPower("b");
         agents.lost = m -> true;
         agents.start("a");
-        assertExit(agents.request("a", new OperatorRequest.Resume(ROOT)), ExitCode.REFUSED);
+        assertExit(agents.request("a", MakeFacts.resume(ROOT)), ExitCode.REFUSED);
         agents.start("b");
         await().atMost(SOON).until(() -> agents.standing("b") == Standing.UNCONFIRMED);
-        assertExit(agents.request("b", new OperatorRequest.Resume(ROOT)), ExitCode.DONE);
+        assertExit(agents.request("b", MakeFacts.resume(ROOT)), ExitCode.DONE);
         assertThat(agents.serving()).containsExactly("b");
     }
 
@@ -117,7 +118,7 @@ class HandOverTest {
         assertExit(agents.request("b", new OperatorRequest.Failover(failover(), ROOT)), ExitCode.DONE);
         agents.lost = m -> true;
         agents.start("a");
-        Answer answer = agents.request("a", new OperatorRequest.Resume(ROOT));
+        Answer answer = agents.request("a", MakeFacts.resume(ROOT));
         assertExit(answer, ExitCode.REFUSED);
         assertThat(answer.reasons()).extracting(r -> r.code()).containsExactly("HELD-ELSEWHERE");
         assertThat(agents.serving()).containsExactly("b");
@@ -208,9 +209,9 @@ class HandOverTest {
     }
 
     private CompletableFuture<Answer> beginUndo() {
-        OperatorRequest dryRun = new OperatorRequest.Undo(new Requests.Undo("files", false, true), ROOT);
+        OperatorRequest dryRun = new OperatorRequest.Undo(new Requests.Undo("files", false, true, false), ROOT);
         await().atMost(SOON).until(() -> agents.request("b", dryRun).exit() == ExitCode.DONE);
-        return agents.begin("b", new OperatorRequest.Undo(new Requests.Undo("files", false, false), ROOT));
+        return agents.begin("b", new OperatorRequest.Undo(new Requests.Undo("files", false, false, false), ROOT));
     }
 
     private Answer undo() throws Exception {

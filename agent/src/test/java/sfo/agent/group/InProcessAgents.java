@@ -33,11 +33,13 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.tiebreaker.Tiebreakers;
+import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.ops.embedded.EmbeddedHost;
 import sfo.ops.embedded.World;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Engine;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
@@ -302,7 +304,16 @@ final class InProcessAgents implements AutoCloseable {
                 List.of(GATEWAY),
                 new Settings.Adapters(Optional.of(folder.resolve("world"))),
                 storage(appliance),
-                new Settings.Backups(Duration.ofHours(1), 3, Duration.ofHours(1)));
+                new Settings.Backups(Duration.ofHours(1), 3, Duration.ofHours(1)),
+                false,
+                0,
+                Settings.SNAPSHOT_EVERY,
+                true,
+                new Settings.Joining(Optional.empty(), Optional.empty(), Settings.Joining.PORT),
+                Monitoring.OFF,
+                List.of(),
+                Engine.BUILTIN,
+                true);
     }
 
     private static String storage(String appliance) {

@@ -15,6 +15,7 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 /** Which steps are reported to the operator of a failover and of its undo. */
 class PendingRequestsTest {
@@ -53,15 +54,15 @@ class PendingRequestsTest {
     @Test
     void anUndoShowsOnlyItsOwnSteps() {
         SagaState undoing = FAILED_OVER
-                .apply(new SagaEvent.UndoRequested(4, "a", "root", "", AT))
+                .apply(Make.undoRequested(4, "a", "root", "", AT))
                 .apply(new SagaEvent.TurnedBack(5, "undo", AT))
                 .apply(new SagaEvent.InverseIntended(6, "two", AT));
         operators.moved(request, "saga", undoing);
         operators.moved(
                 request,
                 "saga",
-                undoing.apply(new SagaEvent.StepUndone(7, "two", 5, AT))
-                        .apply(new SagaEvent.InverseFailed(8, "one", "busy", 1, AT)));
+                undoing.apply(new SagaEvent.StepUndone(7, "two", 5, AT, List.of()))
+                        .apply(new SagaEvent.InverseFailed(8, "one", "busy", 1, AT, List.of())));
         assertThat(shown)
                 .containsExactly(
                         "undoing: Remove lease on two", "failed: Remove lease on one", "undone: Remove lease on two");

@@ -40,6 +40,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
+import sfo.testing.Make;
 
 /**
  * The active appliance runs each due service once, and stores the result where the next active appliance can read it.
@@ -81,7 +82,7 @@ class ServicesTest {
     }
 
     private static AutoService service(String name, String volume, String schedule) {
-        return new AutoService(
+        return Make.autoService(
                 name,
                 Kind.SNAP,
                 volume,
@@ -236,7 +237,7 @@ class ServicesTest {
     @Test
     void suspendsServiceUntilItsDestinationResponds() {
         silent.add("vault");
-        AutoService due = new AutoService(
+        AutoService due = Make.autoService(
                 "offsite",
                 Kind.SYNC,
                 "tank",
@@ -269,7 +270,7 @@ class ServicesTest {
 
     @Test
     void streamSyncContinuesFromNewestCommonSnapshot() {
-        AutoService offsite = new AutoService(
+        AutoService offsite = Make.autoService(
                 "offsite",
                 Kind.SYNC,
                 "tank",

@@ -15,7 +15,9 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
+import sfo.protocol.model.Engine;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.PeerMessage;
 import sfo.protocol.peer.Relay;
@@ -33,7 +35,16 @@ class DetourTest {
             List.of(),
             new Settings.Adapters(Optional.empty()),
             "127.0.1.1",
-            new Settings.Backups(Duration.ofMinutes(5), 20, Duration.ofHours(1)));
+            new Settings.Backups(Duration.ofMinutes(5), 20, Duration.ofHours(1)),
+            false,
+            0,
+            Settings.SNAPSHOT_EVERY,
+            true,
+            new Settings.Joining(Optional.empty(), Optional.empty(), Settings.Joining.PORT),
+            Monitoring.OFF,
+            List.of(),
+            Engine.BUILTIN,
+            true);
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("serialization.conf"));
 

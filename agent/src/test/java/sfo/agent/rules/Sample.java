@@ -20,6 +20,7 @@ import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.testing.Make;
 
 /** A group "files" of the appliances a (its home) and b. */
 public final class Sample {
@@ -102,7 +103,7 @@ public final class Sample {
     }
 
     public static AutoService scrub(String name, String volume, String schedule, Instant since) {
-        return new AutoService(
+        return Make.autoService(
                 name,
                 AutoService.Kind.SCRUB,
                 volume,
@@ -155,24 +156,24 @@ public final class Sample {
      */
     public static Beat tells(String mark) {
         Map<String, String> heard = Map.of("a", mark);
-        return new Beat("c", "files", "x", 3, claim(1, "a"), false, true, List.of(), List.of(), "m", heard, false);
+        return Make.beat("c", "files", "x", 3, claim(1, "a"), false, true, List.of(), List.of(), "m", heard, false);
     }
 
     /** A peer that stands by and knows of {@code claim}. */
     public static Beat standingBy(String from, Claim claim) {
         List<MirrorState> mirrors = List.of(mirror(MirrorState.Sync.LOST, Optional.empty()));
-        return new Beat(
+        return Make.beat(
                 from, "files", "boot-of-" + from, 3, claim, false, true, mirrors, List.of(), "", Map.of(), false);
     }
 
     public static Beat serving(String from, Claim claim) {
-        return new Beat(
+        return Make.beat(
                 from, "files", "boot-of-" + from, 3, claim, true, false, List.of(), List.of(), "", Map.of(), false);
     }
 
     /** The heartbeat of a peer that is in the middle of an operation. */
     public static Beat busy(String from, Claim claim) {
-        return new Beat(
+        return Make.beat(
                 from, "files", "boot-of-" + from, 3, claim, false, false, List.of(), List.of(), "", Map.of(), false);
     }
 }

@@ -9,7 +9,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.agent.membership.PeerEndpoint;
+import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
+import sfo.protocol.model.Engine;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Tiebreaker;
 import sfo.protocol.peer.TiebreakerRequest;
@@ -62,6 +64,15 @@ class TiebreakersTest {
                 List.of(),
                 new Settings.Adapters(Optional.empty()),
                 "127.0.0.1",
-                new Settings.Backups(Duration.ofHours(1), 3, Duration.ofHours(1)));
+                new Settings.Backups(Duration.ofHours(1), 3, Duration.ofHours(1)),
+                false,
+                0,
+                Settings.SNAPSHOT_EVERY,
+                true,
+                new Settings.Joining(Optional.empty(), Optional.empty(), Settings.Joining.PORT),
+                Monitoring.OFF,
+                List.of(),
+                Engine.BUILTIN,
+                true);
     }
 }

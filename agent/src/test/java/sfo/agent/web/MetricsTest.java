@@ -32,6 +32,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.peer.Finding;
+import sfo.testing.Make;
 
 /** The metrics of the active appliance a, whose standby b has just stopped sending heartbeats. */
 class MetricsTest {
@@ -74,7 +75,7 @@ class MetricsTest {
     }
 
     private static Views.ServiceView failedService() {
-        AutoService service = new AutoService(
+        AutoService service = Make.autoService(
                 "hourly",
                 AutoService.Kind.SNAP,
                 "tank",
@@ -122,12 +123,12 @@ class MetricsTest {
                 Optional.of(new Health(false, List.of(Fault.Kind.DISK.fails("tank", "it is missing")), "", "")),
                 false);
         List<Views.MemberView> members = List.of(
-                new Views.MemberView("a", "", "up", true, true, Optional.empty()),
-                new Views.MemberView("b", "", "up", false, false, Optional.empty()));
+                new Views.MemberView("a", "", "up", true, true, Optional.empty(), false),
+                new Views.MemberView("b", "", "up", false, false, Optional.empty(), false));
         List<Reason> findings = List.of(reason("MIRROR-UNFIT", "one"), reason("MIRROR-UNFIT", "two"));
         Observation seen = new Observation(
                 NOW,
-                new Views.StatusView(self, "1.2.3", "boot", members, List.of(group)),
+                new Views.StatusView(self, "1.2.3", "boot", members, List.of(group), Optional.empty()),
                 List.of("b"),
                 Map.of("g1", new Views.CheckView("g1", false, true, findings, Optional.empty())),
                 List.of(failedService()),

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
+import sfo.protocol.model.Engine;
 import sfo.testing.Released;
 
 /** Checks that each release's example settings, including the commented-out keys, still load with the same meaning. */
@@ -53,7 +54,16 @@ class ReleasedSettingsTest {
                         List.of("10.77.0.254", "10.78.0.254"),
                         new Settings.Adapters(Optional.empty()),
                         "10.78.0.11",
-                        new Settings.Backups(Duration.ofMinutes(5), 20, Duration.ofHours(1))));
+                        new Settings.Backups(Duration.ofMinutes(5), 20, Duration.ofHours(1)),
+                        false,
+                        0,
+                        Settings.SNAPSHOT_EVERY,
+                        true,
+                        new Settings.Joining(Optional.empty(), Optional.empty(), Settings.Joining.PORT),
+                        Monitoring.OFF,
+                        List.of(),
+                        Engine.BUILTIN,
+                        true));
     }
 
     @Test

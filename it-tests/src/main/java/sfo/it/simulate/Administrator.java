@@ -170,7 +170,7 @@ final class Administrator {
                                 loss,
                                 dryRun),
                         Node.ROOT);
-            case "undo" -> new OperatorRequest.Undo(new Requests.Undo(group.name(), loss, dryRun), Node.ROOT);
+            case "undo" -> new OperatorRequest.Undo(new Requests.Undo(group.name(), loss, dryRun, false), Node.ROOT);
             case "move" -> planned(Kind.MOVE, option(args, "--to").orElse(command.on().name), dryRun);
             case "adopt" -> planned(Kind.ADOPT, command.on().claim().appliance(), dryRun);
             case "maintenance" ->
@@ -212,7 +212,9 @@ final class Administrator {
                         group.name(),
                         Optional.of(lease),
                         List.of(),
-                        option(args, "--no-witness").stream().toList()));
+                        option(args, "--no-witness").stream().toList(),
+                        Optional.empty(),
+                        Optional.empty()));
     }
 
     private OperatorRequest planned(Kind kind, String appliance, boolean dryRun) {

@@ -91,7 +91,7 @@ final class Advice {
                     new Requests.Planned(args[2], Requests.Planned.Kind.MOVE, args[4], false), Node.ROOT));
         }
         return command.startsWith("sfo resume ")
-                ? Optional.of(new OperatorRequest.Resume(Node.ROOT))
+                ? Optional.of(new OperatorRequest.Resume(Node.ROOT, List.of(), Optional.empty(), false))
                 : Optional.empty();
     }
 }

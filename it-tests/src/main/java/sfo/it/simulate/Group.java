@@ -120,7 +120,8 @@ final class Group {
     }
 
     private static Volume onDrbd(Volume draft) {
-        var survey = new ManagedDrbd.Survey("10.78.0.1", 2 * draft.bytes(), List.of(), List.of());
+        var survey = new ManagedDrbd.Survey(
+                "10.78.0.1", 2 * draft.bytes(), List.of(), List.of(), 0, false, 0, Optional.empty());
         return ManagedDrbdRules.plan("g", draft, draft.bytes(), "1", List.of(), List.of(survey));
     }
 

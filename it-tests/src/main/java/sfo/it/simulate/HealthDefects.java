@@ -1,6 +1,7 @@
 package sfo.it.simulate;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Decision;
@@ -19,7 +20,7 @@ final class HealthDefects {
 
     static Rules ignoringFaults() {
         return seeing(input -> input instanceof Input.HealthChecked checked
-                ? new Input.HealthChecked(checked.term(), List.of())
+                ? new Input.HealthChecked(checked.term(), List.of(), Map.of())
                 : input);
     }
 
@@ -27,7 +28,8 @@ final class HealthDefects {
         return seeing(input -> input instanceof Input.HealthChecked checked
                 ? new Input.HealthChecked(
                         checked.term(),
-                        checked.faults().stream().map(HealthDefects::dead).toList())
+                        checked.faults().stream().map(HealthDefects::dead).toList(),
+                        Map.of())
                 : input);
     }
 

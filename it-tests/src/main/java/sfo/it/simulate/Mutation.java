@@ -95,7 +95,8 @@ enum Mutation {
                         .filter(stage -> !stage.takeover().assessment().from().equals(other))
                         .map(stage -> stage.ballot().claim());
                 if (claim.isPresent()) {
-                    GroupMessage yes = new GroupMessage.Acknowledge(other, me.group(), claim.get(), claim.get());
+                    GroupMessage yes = new GroupMessage.Acknowledge(
+                            other, me.group(), claim.get(), claim.get(), Optional.empty(), "");
                     GroupState stored = after(state, decision.events());
                     decision =
                             then(decision, super.member(me, stored, decision.memory(), now, new Input.Received(yes)));
@@ -214,7 +215,8 @@ enum Mutation {
             if (!booted) {
                 return decision;
             }
-            OperatorRequest resume = new OperatorRequest.Resume(new Operator(0, "agent", ""));
+            OperatorRequest resume =
+                    new OperatorRequest.Resume(new Operator(0, "agent", ""), List.of(), Optional.empty(), false);
             Decision begun = super.member(me, state, decision.memory(), now, new Input.Request("boot", resume));
             Decision resumed = super.member(me, state, begun.memory(), now, new Input.PeerClaims("boot", Map.of()));
             return then(decision, resumed);
@@ -334,7 +336,8 @@ enum Mutation {
                                     && s.message() instanceof GroupMessage.Acknowledge a
                             ? new MemberEffect.Send(
                                     s.to(),
-                                    new GroupMessage.Acknowledge(a.from(), a.group(), a.proposed(), a.proposed()))
+                                    new GroupMessage.Acknowledge(
+                                            a.from(), a.group(), a.proposed(), a.proposed(), Optional.empty(), ""))
                             : effect)
                     .toList();
             return new Decision(d.memory(), d.events(), effects);
@@ -436,7 +439,9 @@ enum Mutation {
                                     && s.message() instanceof GroupMessage.Acknowledge a
                                     && a.proposed().equals(known)
                             ? new MemberEffect.Send(
-                                    s.to(), new GroupMessage.Acknowledge(a.from(), a.group(), known, known))
+                                    s.to(),
+                                    new GroupMessage.Acknowledge(
+                                            a.from(), a.group(), known, known, Optional.empty(), ""))
                             : effect)
                     .toList();
             return new Decision(d.memory(), d.events(), effects);
@@ -666,8 +671,8 @@ enum Mutation {
         ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
             MirrorInput forced =
                     input instanceof MirrorInput.Received in && in.message() instanceof MirrorMessage.OpenTarget m
-                            ? new MirrorInput.Received(
-                                    new MirrorMessage.OpenTarget(m.from(), group, m.volume(), m.claim(), true))
+                            ? new MirrorInput.Received(new MirrorMessage.OpenTarget(
+                                    m.from(), group, m.volume(), m.claim(), true, Optional.empty()))
                             : input;
             return super.replication(self, group, memory, forced);
         }
@@ -822,7 +827,12 @@ enum Mutation {
                 b.leavesFor(),
                 b.autoStopped(),
                 b.replicas(),
-                b.health());
+                b.health(),
+                List.of(),
+                List.of(),
+                false,
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static GroupState seeing(

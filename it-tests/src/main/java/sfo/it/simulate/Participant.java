@@ -472,7 +472,17 @@ final class Participant {
         }
         if (state.definition().flatMap(GroupDefinition::drills).isPresent()) {
             drills.tick(new GroupViews.Known(
-                    state, standing(), memory.replicas().states(), List.of(), List.of(), Optional.empty(), ""));
+                    state,
+                    standing(),
+                    memory.replicas().states(),
+                    List.of(),
+                    List.of(),
+                    Optional.empty(),
+                    "",
+                    Map.of(),
+                    List.of(),
+                    Map.of(),
+                    List.of()));
         }
         node.laterEvenIfFrozen(1_000, this::tick);
     }

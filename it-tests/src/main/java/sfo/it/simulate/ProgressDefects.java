@@ -41,7 +41,12 @@ final class ProgressDefects {
                 MirrorInput blind =
                         input instanceof MirrorInput.Received received && received.message() instanceof OpenTarget open
                                 ? new MirrorInput.Received(new OpenTarget(
-                                        open.from(), open.group(), open.volume(), open.claim(), open.acceptLoss()))
+                                        open.from(),
+                                        open.group(),
+                                        open.volume(),
+                                        open.claim(),
+                                        open.acceptLoss(),
+                                        Optional.empty()))
                                 : input;
                 return super.replication(self, group, memory, blind);
             }

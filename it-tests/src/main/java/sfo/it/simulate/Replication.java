@@ -127,7 +127,7 @@ final class Replication {
         // An older agent knows neither the progress in a heartbeat nor the branch point that is compared with it.
         MirrorMessage message = sent instanceof MirrorMessage.OpenTarget open && other.node.older
                 ? new MirrorMessage.OpenTarget(
-                        open.from(), open.group(), open.volume(), open.claim(), open.acceptLoss())
+                        open.from(), open.group(), open.volume(), open.claim(), open.acceptLoss(), Optional.empty())
                 : sent;
         world.deliver(participant.node, other.node, () -> other.replication.take(new MirrorInput.Received(message)));
     }

@@ -355,9 +355,9 @@ final class Simulation {
             case FAILOVER_ACCEPT_LOSS -> participant.submit(failover(group, true, false));
             case FAILOVER_OVERRIDE -> participant.submit(failover(group, false, true));
             case UNDO ->
-                participant.submit(new OperatorRequest.Undo(new Requests.Undo(group, false, false), Node.ROOT));
+                participant.submit(new OperatorRequest.Undo(new Requests.Undo(group, false, false, false), Node.ROOT));
             case UNDO_ACCEPT_LOSS ->
-                participant.submit(new OperatorRequest.Undo(new Requests.Undo(group, true, false), Node.ROOT));
+                participant.submit(new OperatorRequest.Undo(new Requests.Undo(group, true, false, false), Node.ROOT));
             case SHARE_FAULT -> world.share.inject(participant, action.number());
             case CHANGE_TERMS -> changeTerms(participant.group, action.number());
             case CHANGE_MEMBERS -> changeMembers(participant.group, World.name(action.other()), action.number());
@@ -389,7 +389,8 @@ final class Simulation {
                 participant.submit(new OperatorRequest.Resume(
                         Node.ROOT,
                         List.of(),
-                        Optional.of("all others are off").filter(why -> action.number() % 2 == 0)));
+                        Optional.of("all others are off").filter(why -> action.number() % 2 == 0),
+                        false));
             case RESOLVE -> {
                 if (participant.needsOperator() || participant.abstains()) {
                     participant.group.excuse("resolve on " + node.name);

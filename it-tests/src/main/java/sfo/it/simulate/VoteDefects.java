@@ -109,10 +109,12 @@ final class VoteDefects {
 
             private GroupMessage withoutRecord(GroupMessage message, GroupState state) {
                 if (message instanceof Propose p && p.basis().equals(Optional.of(basis))) {
-                    return new Propose(p.from(), p.group(), p.claim(), p.definitionVersion(), p.heard());
+                    return new Propose(
+                            p.from(), p.group(), p.claim(), p.definitionVersion(), p.heard(), Optional.empty());
                 }
                 if (message instanceof GroupMessage.Acknowledge a) {
-                    return new GroupMessage.Acknowledge(a.from(), a.group(), a.proposed(), a.highest());
+                    return new GroupMessage.Acknowledge(
+                            a.from(), a.group(), a.proposed(), a.highest(), Optional.empty(), "");
                 }
                 boolean passedOn = message instanceof Beat beat
                         && beat.standingBy()
@@ -133,7 +135,7 @@ final class VoteDefects {
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Input seen = input instanceof Input.Received in && in.message() instanceof GroupMessage.Acknowledge a
                         ? new Input.Received(new GroupMessage.Acknowledge(
-                                a.from(), a.group(), a.highest(), a.highest(), a.replicas()))
+                                a.from(), a.group(), a.highest(), a.highest(), a.replicas(), ""))
                         : input;
                 return super.member(me, state, memory, now, seen);
             }

@@ -29,6 +29,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 import sfo.testing.LongTest;
+import sfo.testing.Make;
 
 /** Checks that I1 to I4 and I6 to I8 hold under random schedules, and that every deliberate defect is detected. */
 @Timeout(600)
@@ -609,7 +610,7 @@ class SimulationTest {
                     return once;
                 }
                 GroupMessage.Acknowledge vote = (GroupMessage.Acknowledge) ((Input.Received) input).message();
-                GroupMessage again = new GroupMessage.Acknowledge("d", vote.group(), vote.proposed(), vote.highest());
+                GroupMessage again = Make.acknowledge("d", vote.group(), vote.proposed(), vote.highest());
                 return super.member(me, state, once.memory(), now, new Input.Received(again));
             }
         };

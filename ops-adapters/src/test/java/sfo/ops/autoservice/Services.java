@@ -16,6 +16,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
+import sfo.testing.Make;
 
 /** Auto-service definitions for tests, and the resource that enables them. */
 public final class Services {
@@ -40,7 +41,7 @@ public final class Services {
 
     public static AutoService of(Kind kind, String path, String to, boolean deletes, Selection selection) {
         Retention retention = kind == Kind.SNAP ? new Retention(3, 0) : Retention.NONE;
-        return new AutoService(
+        return Make.autoService(
                 kind.name().toLowerCase(Locale.ROOT),
                 kind,
                 "tank",

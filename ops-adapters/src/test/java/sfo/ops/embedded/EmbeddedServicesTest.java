@@ -31,6 +31,7 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 import sfo.testing.HostTest;
+import sfo.testing.Make;
 
 /** Checks that changes made by auto-services reach both replicas of an embedded volume. */
 @Timeout(60)
@@ -55,7 +56,7 @@ class EmbeddedServicesTest {
 
     private static AutoService service(Kind kind, String to, Selection selection) {
         Retention retention = kind == Kind.SNAP ? new Retention(3, 0) : Retention.NONE;
-        return new AutoService(
+        return Make.autoService(
                 "s", kind, "tank", "@daily", "UTC", retention, "", to, false, selection, true, Instant.EPOCH);
     }
 

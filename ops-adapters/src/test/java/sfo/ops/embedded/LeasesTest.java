@@ -21,6 +21,7 @@ import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
+import sfo.testing.Make;
 
 @Timeout(60)
 class LeasesTest {
@@ -32,7 +33,7 @@ class LeasesTest {
             List.of(),
             List.of(),
             Map.of("a", new Nic("eth0", Nic.Use.SHARED)));
-    private static final GroupDefinition GROUP = new GroupDefinition(
+    private static final GroupDefinition GROUP = Make.groupDefinition(
             "g", 1, "a", List.of("a", "b"), List.of(SLOT), List.of(), List.of(), Optional.of(new Lease(5)));
     private static final Resource.IsolationLease LEASE = new Resource.IsolationLease("g", "fo0");
     private static final long MINUTE = Duration.ofMinutes(1).toNanos();

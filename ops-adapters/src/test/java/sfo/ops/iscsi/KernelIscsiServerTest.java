@@ -50,7 +50,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
 
     private IscsiServer server(IscsiTarget... targets) {
         return new IscsiServer(
-                host.group, List.of(targets), host.mounts(), List.of(ADDRESS + ":" + IscsiServerAdapter.PORT));
+                host.group, List.of(targets), host.mounts(), List.of(ADDRESS + ":" + IscsiServerAdapter.PORT), false);
     }
 
     @Override

@@ -35,7 +35,7 @@ class EngineConversionTest extends Sandbox {
         Map<String, String> devices = Map.of("a", path.toString());
         Volume builtIn = Samples.volume("v1", 64 << 20, Volume.FileSystem.EXT4, devices);
         Volume converted = Samples.volume("v1", 64 << 20, Volume.FileSystem.EXT4, Map.of("a", "drbd:sfo-g1.v1"))
-                .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, devices)));
+                .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, devices, false)));
 
         MirrorPair.Appliance a = new MirrorPair(this).a;
         a.format(builtIn, claim(1, "a"));

@@ -34,6 +34,7 @@ import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.IsolationLease;
 import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
+import sfo.testing.Make;
 
 /** Tests that an appliance can connect to its own failover addresses. */
 @HostTest
@@ -43,7 +44,7 @@ class HostLinkTest extends Sandbox {
     private final TestNetwork lan = new TestNetwork(this);
     private final String linkName = HostLink.name(lan.groupA, "fo0");
     private final OpenInterface openStep = new OpenInterface(lan.groupA, usual(), "a", List.of());
-    private final GroupDefinition leasedGroup = new GroupDefinition(
+    private final GroupDefinition leasedGroup = Make.groupDefinition(
             lan.groupA, 1, "a", List.of("a", "b"), List.of(usual()), List.of(), List.of(), Optional.of(new Lease(60)));
 
     @BeforeEach

@@ -29,6 +29,7 @@ import sfo.protocol.plan.Resource.IsolationLease;
 import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
 import sfo.testing.Invariants;
+import sfo.testing.Make;
 
 /** Checks which frames pass a failover interface with a lease, in both directions. The link stays up throughout. */
 @HostTest
@@ -43,7 +44,7 @@ class LeaseAdapterTest extends Sandbox {
     private final TestNetwork lan = new TestNetwork(this);
     private final Namespace groupNamespace = Namespace.of(lan.groupA);
     private final IsolationLease leaseStep = new IsolationLease(lan.groupA, "fo0");
-    private final GroupDefinition leasedGroup = new GroupDefinition(
+    private final GroupDefinition leasedGroup = Make.groupDefinition(
             lan.groupA, 1, "a", List.of("a", "b"), List.of(usual()), List.of(), List.of(), Optional.of(new Lease(60)));
     private TestNetwork.Capture wire;
     private RawSocket fromHost;

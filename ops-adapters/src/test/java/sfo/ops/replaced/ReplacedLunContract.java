@@ -38,7 +38,7 @@ abstract class ReplacedLunContract extends GuardedVolumeTest {
     abstract List<String> portals();
 
     private IscsiServer server() {
-        return new IscsiServer(host.group, List.of(VM), Map.of("tank", tank.toString()), portals());
+        return new IscsiServer(host.group, List.of(VM), Map.of("tank", tank.toString()), portals(), false);
     }
 
     @BeforeEach

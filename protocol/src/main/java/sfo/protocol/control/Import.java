@@ -35,21 +35,7 @@ public final class Import {
             Map<String, String> options,
             List<String> lost,
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> warnings)
-            implements Item {
-        /** A share without warnings. */
-        public Found(
-                String file,
-                Share.Protocol protocol,
-                String name,
-                String path,
-                boolean readOnly,
-                boolean guest,
-                List<String> clients,
-                Map<String, String> options,
-                List<String> lost) {
-            this(file, protocol, name, path, readOnly, guest, clients, options, lost, List.of());
-        }
-    }
+            implements Item {}
 
     /** @param why the cause, with a command to type if there is one */
     public record Skipped(String file, String what, String why) implements Item {
@@ -66,12 +52,7 @@ public final class Import {
             String path,
             Requests.NewShare share,
             List<String> lost,
-            @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> warnings) {
-        /** A share without warnings. */
-        public Taken(String file, String path, Requests.NewShare share, List<String> lost) {
-            this(file, path, share, lost, List.of());
-        }
-    }
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> warnings) {}
 
     /**
      * The planned or actual result of {@code sfo share import}.
@@ -85,16 +66,6 @@ public final class Import {
             List<Skipped> skipped,
             int found,
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missingDirectories) {
-        /** A view without missing directories. */
-        public View(String group, List<Taken> shares, List<Skipped> skipped) {
-            this(
-                    group,
-                    shares,
-                    skipped,
-                    shares.size()
-                            + (int) skipped.stream().filter(Skipped::isShare).count(),
-                    List.of());
-        }
 
         /** The number of shares that are imported. */
         @JsonProperty(access = JsonProperty.Access.READ_ONLY)

@@ -45,30 +45,6 @@ public final class Requests {
             boolean fence,
             List<String> skip,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean repair) {
-        public Failover(
-                String group,
-                Optional<String> from,
-                Optional<Mac> mac,
-                Optional<String> plan,
-                Optional<String> override,
-                boolean acceptLoss,
-                boolean dryRun,
-                boolean fence,
-                List<String> skip) {
-            this(group, from, mac, plan, override, acceptLoss, dryRun, fence, skip, false);
-        }
-
-        public Failover(
-                String group,
-                Optional<String> from,
-                Optional<Mac> mac,
-                Optional<String> plan,
-                Optional<String> override,
-                boolean acceptLoss,
-                boolean dryRun,
-                boolean fence) {
-            this(group, from, mac, plan, override, acceptLoss, dryRun, fence, List.of());
-        }
 
         public Failover(
                 String group,
@@ -78,7 +54,7 @@ public final class Requests {
                 Optional<String> override,
                 boolean acceptLoss,
                 boolean dryRun) {
-            this(group, from, mac, plan, override, acceptLoss, dryRun, false);
+            this(group, from, mac, plan, override, acceptLoss, dryRun, false, List.of(), false);
         }
     }
 
@@ -87,11 +63,7 @@ public final class Requests {
             String group,
             boolean acceptLoss,
             boolean dryRun,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean force) {
-        public Undo(String group, boolean acceptLoss, boolean dryRun) {
-            this(group, acceptLoss, dryRun, false);
-        }
-    }
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean force) {}
 
     /**
      * A planned action on a healthy group. Any member accepts the request and forwards it to the active appliance, so
@@ -138,22 +110,7 @@ public final class Requests {
             List<String> more,
             List<String> fewer,
             Optional<String> override,
-            Optional<Optional<Tiebreaker>> tiebreaker) {
-        /** Creates a change that keeps the tie-breaker. */
-        public TermsChange(
-                String group,
-                Optional<Optional<Lease>> lease,
-                List<String> more,
-                List<String> fewer,
-                Optional<String> override) {
-            this(group, lease, more, fewer, override, Optional.empty());
-        }
-
-        /** Creates a change without an override. */
-        public TermsChange(String group, Optional<Optional<Lease>> lease, List<String> more, List<String> fewer) {
-            this(group, lease, more, fewer, Optional.empty());
-        }
-    }
+            Optional<Optional<Tiebreaker>> tiebreaker) {}
 
     /**
      * New settings for one failover interface. Empty fields keep their current values.
@@ -243,11 +200,7 @@ public final class Requests {
     public record NewShares(
             String group,
             List<NewShare> shares,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean createDirectories) {
-        public NewShares(String group, List<NewShare> shares) {
-            this(group, shares, false);
-        }
-    }
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean createDirectories) {}
 
     /**
      * A user to add to a group.
@@ -353,22 +306,9 @@ public final class Requests {
             boolean keepData,
             boolean dryRun,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean managedDrbd) {
-        public NewVolumes(
-                String group,
-                List<NewVolume> volumes,
-                Optional<String> pattern,
-                boolean wipe,
-                boolean keepData,
-                boolean dryRun) {
-            this(group, volumes, pattern, wipe, keepData, dryRun, false);
-        }
-
-        public NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern, boolean wipe) {
-            this(group, volumes, pattern, wipe, false, false);
-        }
 
         public NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern) {
-            this(group, volumes, pattern, false);
+            this(group, volumes, pattern, false, false, false, false);
         }
 
         public NewVolumes asDryRun() {

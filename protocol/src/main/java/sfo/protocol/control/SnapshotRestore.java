@@ -94,17 +94,6 @@ public record SnapshotRestore(
             boolean earlierVolume,
             boolean oneFile,
             Optional<Names> names) {
-        /** The constructor of version 0.3.0, kept for compatibility. */
-        public Preview(
-                long written,
-                long deleted,
-                List<String> stops,
-                List<String> kept,
-                boolean replaces,
-                boolean saves,
-                boolean earlierVolume) {
-            this(written, deleted, stops, kept, replaces, saves, earlierVolume, false, Optional.empty());
-        }
 
         public boolean changesNothing() {
             return written + deleted == 0;

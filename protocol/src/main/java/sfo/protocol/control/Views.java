@@ -51,15 +51,6 @@ public final class Views {
             defaultEngine = Objects.requireNonNullElse(defaultEngine, Optional.empty());
         }
 
-        public StatusView(
-                String appliance,
-                String version,
-                String bootIdentity,
-                List<MemberView> members,
-                List<GroupView> groups) {
-            this(appliance, version, bootIdentity, members, groups, Optional.empty());
-        }
-
         public StatusView withBackups(List<BackupView> all) {
             return new StatusView(
                     appliance,
@@ -83,17 +74,7 @@ public final class Views {
             boolean self,
             boolean leader,
             Optional<Instant> lastSeen,
-            boolean witness) {
-        public MemberView(
-                String appliance,
-                String address,
-                String state,
-                boolean self,
-                boolean leader,
-                Optional<Instant> lastSeen) {
-            this(appliance, address, state, self, leader, lastSeen, false);
-        }
-    }
+            boolean witness) {}
 
     /**
      * @param servedHere whether this appliance is serving the group
@@ -117,47 +98,6 @@ public final class Views {
         public GroupView {
             drill = Objects.requireNonNullElse(drill, Optional.empty());
             health = Objects.requireNonNullElse(health, Optional.empty());
-        }
-
-        /** Creates a view without the active appliance's health report. */
-        public GroupView(
-                GroupDefinition definition,
-                GroupState state,
-                Claim claim,
-                boolean servedHere,
-                String waiting,
-                List<MirrorState> mirrors,
-                List<BackupView> backups,
-                List<Reason> reasons,
-                Optional<SagaView> operation,
-                Optional<Drill> drill) {
-            this(
-                    definition,
-                    state,
-                    claim,
-                    servedHere,
-                    waiting,
-                    mirrors,
-                    backups,
-                    reasons,
-                    operation,
-                    drill,
-                    Optional.empty(),
-                    false);
-        }
-
-        /** Creates a view without a drill result. */
-        public GroupView(
-                GroupDefinition definition,
-                GroupState state,
-                Claim claim,
-                boolean servedHere,
-                String waiting,
-                List<MirrorState> mirrors,
-                List<BackupView> backups,
-                List<Reason> reasons,
-                Optional<SagaView> operation) {
-            this(definition, state, claim, servedHere, waiting, mirrors, backups, reasons, operation, Optional.empty());
         }
 
         /** Returns a copy with the result of this appliance's last drill. */
@@ -351,12 +291,7 @@ public final class Views {
             Plan plan,
             String hash,
             long estimatedMillis,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> fence) {
-        /** Creates the view of a plan without fencing. */
-        public PlanView(Plan plan, String hash, long estimatedMillis) {
-            this(plan, hash, estimatedMillis, Optional.empty());
-        }
-    }
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> fence) {}
 
     /** The state of each step's resource before the operation. */
     public record CheckpointView(String saga, Instant made, Map<String, Map<String, String>> facts) {}
@@ -425,19 +360,6 @@ public final class Views {
             storage = Objects.requireNonNullElse(storage, List.of());
         }
 
-        /** A survey without the space for snapshot images. */
-        public SurveyView(
-                String appliance,
-                List<NicView> nics,
-                List<PluginView> plugins,
-                boolean witness,
-                List<String> peers,
-                List<StorageView> storage,
-                List<String> features,
-                List<Reason> findings) {
-            this(appliance, nics, plugins, witness, peers, storage, features, findings, List.of());
-        }
-
         /** A survey without findings. */
         public SurveyView(
                 String appliance,
@@ -447,28 +369,11 @@ public final class Views {
                 List<String> peers,
                 List<StorageView> storage,
                 List<String> features) {
-            this(appliance, nics, plugins, witness, peers, storage, features, List.of());
-        }
-
-        /** The survey of an agent that lists no features. */
-        public SurveyView(
-                String appliance,
-                List<NicView> nics,
-                List<PluginView> plugins,
-                boolean witness,
-                List<String> peers,
-                List<StorageView> storage) {
-            this(appliance, nics, plugins, witness, peers, storage, List.of());
+            this(appliance, nics, plugins, witness, peers, storage, features, List.of(), List.of());
         }
 
         public boolean supports(Feature feature) {
             return features.contains(feature.name());
-        }
-
-        /** A survey without storage. */
-        public SurveyView(
-                String appliance, List<NicView> nics, List<PluginView> plugins, boolean witness, List<String> peers) {
-            this(appliance, nics, plugins, witness, peers, List.of());
         }
 
         public SurveyView with(List<StorageView> found) {
@@ -481,11 +386,6 @@ public final class Views {
 
         public SurveyView withImageSpace(List<ImageSpace> found) {
             return new SurveyView(appliance, nics, plugins, witness, peers, storage, features, findings, found);
-        }
-
-        /** The survey of an appliance that is not a witness and lists no peers. */
-        public SurveyView(String appliance, List<NicView> nics, List<PluginView> plugins) {
-            this(appliance, nics, plugins, false, List.of());
         }
     }
 

@@ -70,11 +70,7 @@ public sealed interface GroupEvent extends StoredEvent {
             Optional<String> from,
             Instant at,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean expires)
-            implements GroupEvent {
-        public OperationOpened(long ordinal, String saga, Optional<String> from, Instant at) {
-            this(ordinal, saga, from, at, false);
-        }
-    }
+            implements GroupEvent {}
 
     /** The saga that started the group has begun to revert its steps, to hand the group over or to stop serving it. */
     record OperationReopened(long ordinal, String saga, String why, Instant at) implements GroupEvent {}

@@ -90,11 +90,7 @@ public sealed interface SagaEvent extends StoredEvent {
 
             @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
             List<String> evicted)
-            implements SagaEvent {
-        public StepUndone(long ordinal, String step, long millis, Instant at) {
-            this(ordinal, step, millis, at, List.of());
-        }
-    }
+            implements SagaEvent {}
 
     record InverseFailed(
             long ordinal,
@@ -105,11 +101,7 @@ public sealed interface SagaEvent extends StoredEvent {
 
             @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
             List<String> evicted)
-            implements SagaEvent {
-        public InverseFailed(long ordinal, String step, String why, int attempt, Instant at) {
-            this(ordinal, step, why, attempt, at, List.of());
-        }
-    }
+            implements SagaEvent {}
 
     /** @param move whether the operator asked for a move instead of an undo; only the wording differs */
     record UndoRequested(
@@ -120,15 +112,7 @@ public sealed interface SagaEvent extends StoredEvent {
             Instant at,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean move,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean force)
-            implements SagaEvent {
-        public UndoRequested(long ordinal, String to, String user, String reason, Instant at, boolean move) {
-            this(ordinal, to, user, reason, at, move, false);
-        }
-
-        public UndoRequested(long ordinal, String to, String user, String reason, Instant at) {
-            this(ordinal, to, user, reason, at, false);
-        }
-    }
+            implements SagaEvent {}
 
     /**
      * A handover permit is about to be sent. From now on, assume that the receiver is serving, until it reports

@@ -106,37 +106,6 @@ public record AutoService(
         }
     }
 
-    /** The constructor of version 0.2.0, kept for compatibility. */
-    public AutoService(
-            String name,
-            Kind kind,
-            String volume,
-            String schedule,
-            String zone,
-            Retention retention,
-            String path,
-            String destination,
-            boolean deletes,
-            Selection selection,
-            boolean enabled,
-            Instant since) {
-        this(
-                name,
-                kind,
-                volume,
-                schedule,
-                zone,
-                retention,
-                path,
-                destination,
-                deletes,
-                selection,
-                enabled,
-                since,
-                Optional.empty(),
-                Optional.empty());
-    }
-
     public AutoService {
         keepDeleted = Objects.requireNonNullElse(keepDeleted, Optional.empty());
         secrets = Objects.requireNonNullElse(secrets, Optional.empty());

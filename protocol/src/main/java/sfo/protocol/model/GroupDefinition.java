@@ -97,179 +97,6 @@ public record GroupDefinition(
         servers = Objects.requireNonNullElse(servers, Optional.empty());
     }
 
-    /** The constructor of versions 0.2.0 and 0.3.0, kept for compatibility. */
-    public GroupDefinition(
-            String name,
-            long version,
-            String home,
-            List<String> members,
-            List<FailoverInterface> interfaces,
-            List<Volume> volumes,
-            List<Share> shares,
-            Optional<Lease> lease,
-            List<String> witnesses,
-            Optional<Terms> former,
-            List<IscsiTarget> targets,
-            List<AutoService> services,
-            List<String> patterns,
-            List<KernelServer> byKernel,
-            Optional<Domain> domain,
-            List<String> maintenance,
-            List<GroupUser> users,
-            int retiredExportId,
-            List<String> replicas,
-            Optional<AutoFailover> autoFailover,
-            Optional<DrillSchedule> drills,
-            List<String> units,
-            Optional<ServerSettings> servers) {
-        this(
-                name,
-                version,
-                home,
-                members,
-                interfaces,
-                volumes,
-                shares,
-                lease,
-                witnesses,
-                former,
-                targets,
-                services,
-                patterns,
-                byKernel,
-                domain,
-                maintenance,
-                users,
-                retiredExportId,
-                replicas,
-                autoFailover,
-                drills,
-                units,
-                servers,
-                Optional.empty(),
-                List.of());
-    }
-
-    /** The constructor of version 0.1.0, kept for compatibility. */
-    public GroupDefinition(
-            String name,
-            long version,
-            String home,
-            List<String> members,
-            List<FailoverInterface> interfaces,
-            List<Volume> volumes,
-            List<Share> shares,
-            Optional<Lease> lease,
-            List<String> witnesses,
-            Optional<Terms> former,
-            List<IscsiTarget> targets,
-            List<AutoService> services,
-            List<String> patterns,
-            List<KernelServer> byKernel,
-            Optional<Domain> domain,
-            List<String> maintenance,
-            List<GroupUser> users,
-            int retiredExportId,
-            List<String> replicas,
-            Optional<AutoFailover> autoFailover,
-            Optional<DrillSchedule> drills,
-            List<String> units) {
-        this(
-                name,
-                version,
-                home,
-                members,
-                interfaces,
-                volumes,
-                shares,
-                lease,
-                witnesses,
-                former,
-                targets,
-                services,
-                patterns,
-                byKernel,
-                domain,
-                maintenance,
-                users,
-                retiredExportId,
-                replicas,
-                autoFailover,
-                drills,
-                units,
-                Optional.empty());
-    }
-
-    /** The constructor of the first release, kept for compatibility. */
-    public GroupDefinition(
-            String name,
-            long version,
-            String home,
-            List<String> members,
-            List<FailoverInterface> interfaces,
-            List<Volume> volumes,
-            List<Share> shares,
-            Optional<Lease> lease,
-            List<String> witnesses,
-            Optional<Terms> former,
-            List<IscsiTarget> targets,
-            List<AutoService> services,
-            List<String> patterns,
-            List<KernelServer> byKernel,
-            Optional<Domain> domain) {
-        this(
-                name,
-                version,
-                home,
-                members,
-                interfaces,
-                volumes,
-                shares,
-                lease,
-                witnesses,
-                former,
-                targets,
-                services,
-                patterns,
-                byKernel,
-                domain,
-                List.of(),
-                List.of(),
-                0,
-                List.of(),
-                Optional.empty(),
-                Optional.empty(),
-                List.of());
-    }
-
-    /** Creates a definition without witnesses, targets, services, patterns, kernel servers or a domain. */
-    public GroupDefinition(
-            String name,
-            long version,
-            String home,
-            List<String> members,
-            List<FailoverInterface> interfaces,
-            List<Volume> volumes,
-            List<Share> shares,
-            Optional<Lease> lease) {
-        this(
-                name,
-                version,
-                home,
-                members,
-                interfaces,
-                volumes,
-                shares,
-                lease,
-                List.of(),
-                Optional.empty(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                Optional.empty());
-    }
-
     /** Like the previous constructor, but also without a lease. */
     public GroupDefinition(
             String name,
@@ -279,7 +106,32 @@ public record GroupDefinition(
             List<FailoverInterface> interfaces,
             List<Volume> volumes,
             List<Share> shares) {
-        this(name, version, home, members, interfaces, volumes, shares, Optional.empty());
+        this(
+                name,
+                version,
+                home,
+                members,
+                interfaces,
+                volumes,
+                shares,
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                0,
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of());
     }
 
     public Optional<Volume> volume(String volumeName) {

@@ -26,10 +26,6 @@ public record ManagedDrbd(
         devices = Map.copyOf(devices);
     }
 
-    public ManagedDrbd(String id, int minor, Map<String, String> devices) {
-        this(id, minor, devices, false);
-    }
-
     /**
      * What one member reports so that a new DRBD resource can be planned.
      *
@@ -51,15 +47,7 @@ public record ManagedDrbd(
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fileSystemBytes,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean encrypts,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) int sectorBytes,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tunnelLack) {
-        public Survey(String address, long bytes, List<Integer> minors, List<Integer> ports, long fileSystemBytes) {
-            this(address, bytes, minors, ports, fileSystemBytes, false, 0, Optional.empty());
-        }
-
-        public Survey(String address, long bytes, List<Integer> minors, List<Integer> ports) {
-            this(address, bytes, minors, ports, 0);
-        }
-    }
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tunnelLack) {}
 
     /** Wraps the shared secret that is sent to a replica, so that it is never printed. */
     public record Secret(String value) {

@@ -42,35 +42,6 @@ public record MirrorState(
         hold = Objects.requireNonNullElse(hold, Optional.empty());
     }
 
-    /** The constructor of version 0.1.0, kept for compatibility. */
-    public MirrorState(
-            String group,
-            String volume,
-            Role role,
-            Claim claim,
-            Sync sync,
-            Optional<Instant> since,
-            boolean earlier,
-            long bytesBehind,
-            String link,
-            String detail,
-            Optional<ResyncProgress> resync) {
-        this(
-                group,
-                volume,
-                role,
-                claim,
-                sync,
-                since,
-                earlier,
-                bytesBehind,
-                link,
-                detail,
-                resync,
-                Optional.empty(),
-                Optional.empty());
-    }
-
     /** A state without resync progress. */
     public MirrorState(
             String group,
@@ -83,7 +54,20 @@ public record MirrorState(
             long bytesBehind,
             String link,
             String detail) {
-        this(group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, Optional.empty());
+        this(
+                group,
+                volume,
+                role,
+                claim,
+                sync,
+                since,
+                earlier,
+                bytesBehind,
+                link,
+                detail,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** A state that was recorded in the current boot. */

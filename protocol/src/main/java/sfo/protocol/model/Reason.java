@@ -33,12 +33,8 @@ public record Reason(
         seconds = Objects.requireNonNullElse(seconds, Optional.empty());
     }
 
-    public Reason(String code, Weight weight, String text, String mend, String resource) {
-        this(code, weight, text, mend, resource, Optional.empty());
-    }
-
     public Reason(String code, Weight weight, String text, String mend) {
-        this(code, weight, text, mend, "");
+        this(code, weight, text, mend, "", Optional.empty());
     }
 
     public Reason about(String name) {

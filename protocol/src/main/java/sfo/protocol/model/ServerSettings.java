@@ -36,15 +36,7 @@ public record ServerSettings(
     }
 
     public ServerSettings(boolean relaxed, int nfsLease) {
-        this(relaxed, nfsLease, false);
-    }
-
-    public ServerSettings(boolean relaxed, int nfsLease, boolean nfs3Locks) {
-        this(relaxed, nfsLease, nfs3Locks, false);
-    }
-
-    public ServerSettings(boolean relaxed, int nfsLease, boolean nfs3Locks, boolean clientDurability) {
-        this(relaxed, nfsLease, nfs3Locks, clientDurability, false);
+        this(relaxed, nfsLease, false, false, false);
     }
 
     public ServerSettings withUnmodified(boolean changed) {

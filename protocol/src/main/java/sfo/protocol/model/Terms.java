@@ -29,18 +29,13 @@ public record Terms(
         tiebreaker = Objects.requireNonNullElse(tiebreaker, Optional.empty());
     }
 
-    /** Creates settings without a tie-breaker. */
-    public Terms(String home, List<String> members, List<String> witnesses, Optional<Lease> lease) {
-        this(home, members, witnesses, lease, Optional.empty());
-    }
-
     public Terms withTiebreaker(Optional<Tiebreaker> share) {
         return new Terms(home, members, witnesses, lease, share);
     }
 
     /** Leaves the home and members unchanged. */
     public Terms(List<String> witnesses, Optional<Lease> lease) {
-        this("", List.of(), witnesses, lease);
+        this("", List.of(), witnesses, lease, Optional.empty());
     }
 
     /** Fills in the home and members where they are empty. */

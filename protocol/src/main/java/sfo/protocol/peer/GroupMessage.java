@@ -83,195 +83,6 @@ public sealed interface GroupMessage extends PeerMessage {
             leavesFor = Objects.requireNonNullElse(leavesFor, "");
             autoStopped = Objects.requireNonNullElse(autoStopped, "");
         }
-
-        /** The constructor of version 0.3.0, kept for compatibility. */
-        public Beat(
-                String from,
-                String group,
-                String boot,
-                long definitionVersion,
-                Claim claim,
-                boolean serving,
-                boolean standingBy,
-                List<MirrorState> mirrors,
-                List<String> connections,
-                String mark,
-                Map<String, String> heard,
-                boolean abstains,
-                boolean leased,
-                String leavesFor,
-                String autoStopped,
-                Optional<ReplicaRecord> replicas,
-                Optional<Health> health,
-                List<LeaseExtension> extensions,
-                List<LeaseExtension> endedExtensions,
-                boolean shuttingDown) {
-            this(
-                    from,
-                    group,
-                    boot,
-                    definitionVersion,
-                    claim,
-                    serving,
-                    standingBy,
-                    mirrors,
-                    connections,
-                    mark,
-                    heard,
-                    abstains,
-                    leased,
-                    leavesFor,
-                    autoStopped,
-                    replicas,
-                    health,
-                    extensions,
-                    endedExtensions,
-                    shuttingDown,
-                    Optional.empty(),
-                    Optional.empty());
-        }
-
-        /** The constructor of version 0.2.0, kept for compatibility. */
-        public Beat(
-                String from,
-                String group,
-                String boot,
-                long definitionVersion,
-                Claim claim,
-                boolean serving,
-                boolean standingBy,
-                List<MirrorState> mirrors,
-                List<String> connections,
-                String mark,
-                Map<String, String> heard,
-                boolean abstains,
-                boolean leased,
-                String leavesFor,
-                String autoStopped,
-                Optional<ReplicaRecord> replicas,
-                Optional<Health> health) {
-            this(
-                    from,
-                    group,
-                    boot,
-                    definitionVersion,
-                    claim,
-                    serving,
-                    standingBy,
-                    mirrors,
-                    connections,
-                    mark,
-                    heard,
-                    abstains,
-                    leased,
-                    leavesFor,
-                    autoStopped,
-                    replicas,
-                    health,
-                    List.of(),
-                    List.of(),
-                    false);
-        }
-
-        /** The constructor of version 0.1.0, kept for compatibility. */
-        public Beat(
-                String from,
-                String group,
-                String boot,
-                long definitionVersion,
-                Claim claim,
-                boolean serving,
-                boolean standingBy,
-                List<MirrorState> mirrors,
-                List<String> connections,
-                String mark,
-                Map<String, String> heard,
-                boolean abstains,
-                boolean leased,
-                String leavesFor,
-                String autoStopped) {
-            this(
-                    from,
-                    group,
-                    boot,
-                    definitionVersion,
-                    claim,
-                    serving,
-                    standingBy,
-                    mirrors,
-                    connections,
-                    mark,
-                    heard,
-                    abstains,
-                    leased,
-                    leavesFor,
-                    autoStopped,
-                    Optional.empty(),
-                    Optional.empty());
-        }
-
-        /** The constructor of the first release, kept for compatibility. */
-        public Beat(
-                String from,
-                String group,
-                String boot,
-                long definitionVersion,
-                Claim claim,
-                boolean serving,
-                boolean standingBy,
-                List<MirrorState> mirrors,
-                List<String> connections,
-                String mark,
-                Map<String, String> heard,
-                boolean abstains,
-                boolean leased) {
-            this(
-                    from,
-                    group,
-                    boot,
-                    definitionVersion,
-                    claim,
-                    serving,
-                    standingBy,
-                    mirrors,
-                    connections,
-                    mark,
-                    heard,
-                    abstains,
-                    leased,
-                    "",
-                    "");
-        }
-
-        /** Creates a heartbeat for a group without a lease. */
-        public Beat(
-                String from,
-                String group,
-                String boot,
-                long definitionVersion,
-                Claim claim,
-                boolean serving,
-                boolean standingBy,
-                List<MirrorState> mirrors,
-                List<String> connections,
-                String mark,
-                Map<String, String> heard,
-                boolean abstains) {
-            this(
-                    from,
-                    group,
-                    boot,
-                    definitionVersion,
-                    claim,
-                    serving,
-                    standingBy,
-                    mirrors,
-                    connections,
-                    mark,
-                    heard,
-                    abstains,
-                    false);
-        }
     }
 
     /** The sender wants the receiver's definition and claim. */
@@ -336,16 +147,6 @@ public sealed interface GroupMessage extends PeerMessage {
             heard = Objects.requireNonNullElse(heard, "");
             basis = Objects.requireNonNullElse(basis, Optional.empty());
         }
-
-        /** The constructor of version 0.1.0, kept for compatibility. */
-        public Propose(String from, String group, Claim claim, long definitionVersion, String heard) {
-            this(from, group, claim, definitionVersion, heard, Optional.empty());
-        }
-
-        /** Creates a proposal as an older agent sends it. */
-        public Propose(String from, String group, Claim claim) {
-            this(from, group, claim, 0, "");
-        }
     }
 
     /**
@@ -368,22 +169,12 @@ public sealed interface GroupMessage extends PeerMessage {
             refusal = Objects.requireNonNullElse(refusal, "");
         }
 
-        /** The constructor of version 0.2.0, kept for compatibility. */
-        public Acknowledge(String from, String group, Claim proposed, Claim highest, Optional<ReplicaRecord> replicas) {
-            this(from, group, proposed, highest, replicas, "");
-        }
-
         /**
          * Whether this answer is a vote for the claim. Comparing {@code highest} is not enough, because the refusal of
          * a different proposal can also report this claim as the highest.
          */
         public boolean grants(Claim claim) {
             return proposed.equals(claim) && highest.equals(claim);
-        }
-
-        /** The constructor of version 0.1.0, kept for compatibility. */
-        public Acknowledge(String from, String group, Claim proposed, Claim highest) {
-            this(from, group, proposed, highest, Optional.empty());
         }
     }
 
@@ -412,19 +203,7 @@ public sealed interface GroupMessage extends PeerMessage {
             List<Target> targets,
             long validMillis,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Requests.Operator> movedBy)
-            implements GroupMessage {
-        /** Creates the permit for an undo. */
-        public Permit(
-                String from,
-                String group,
-                Claim claim,
-                String nonce,
-                GroupDefinition definition,
-                List<Target> targets,
-                long validMillis) {
-            this(from, group, claim, nonce, definition, targets, validMillis, Optional.empty());
-        }
-    }
+            implements GroupMessage {}
 
     /** The receiver of a permit has opened the failover interfaces, which commits the handover. */
     record Opened(String from, String group, Claim claim) implements GroupMessage {}

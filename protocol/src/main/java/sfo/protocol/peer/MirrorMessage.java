@@ -33,11 +33,6 @@ public sealed interface MirrorMessage extends PeerMessage {
         public OpenTarget {
             branch = Objects.requireNonNullElse(branch, Optional.empty());
         }
-
-        /** The constructor of version 0.3.0, kept for compatibility. */
-        public OpenTarget(String from, String group, Volume volume, Claim claim, boolean acceptLoss) {
-            this(from, group, volume, claim, acceptLoss, Optional.empty());
-        }
     }
 
     record TargetOpened(String from, String group, Claim claim, Target target) implements MirrorMessage {}
@@ -84,14 +79,6 @@ public sealed interface MirrorMessage extends PeerMessage {
         public CreateReplica {
             secret = Objects.requireNonNullElse(secret, Optional.empty());
             claim = Objects.requireNonNullElse(claim, Optional.empty());
-        }
-
-        public CreateReplica(String from, String group, Volume volume, Optional<ManagedDrbd.Secret> secret) {
-            this(from, group, volume, secret, Optional.empty());
-        }
-
-        public CreateReplica(String from, String group, Volume volume) {
-            this(from, group, volume, Optional.empty());
         }
     }
 
@@ -182,10 +169,6 @@ public sealed interface MirrorMessage extends PeerMessage {
             implements MirrorMessage, BackingRequest {
         public DestroyReplica {
             claim = Objects.requireNonNullElse(claim, Optional.empty());
-        }
-
-        public DestroyReplica(String from, String group, Volume volume) {
-            this(from, group, volume, Optional.empty());
         }
     }
 }

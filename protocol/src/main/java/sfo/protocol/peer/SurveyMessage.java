@@ -19,11 +19,7 @@ public sealed interface SurveyMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean storage,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<GroupDefinition> group,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean destinations)
-            implements SurveyMessage {
-        public AskSurvey(String from, String id, boolean storage) {
-            this(from, id, storage, Optional.empty(), false);
-        }
-    }
+            implements SurveyMessage {}
 
     record Survey(String from, String id, SurveyView survey) implements SurveyMessage {}
 }

@@ -86,9 +86,6 @@ public sealed interface Resource {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean guarded,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lossAccepted)
             implements Resource, OfVolume {
-        public PrimaryVolume(String group, Volume volume, String appliance, Claim claim, boolean guarded) {
-            this(group, volume, appliance, claim, guarded, false);
-        }
 
         /**
          * Returns a copy with the given {@code lossAccepted}. If loss is accepted, a replica whose resync is unfinished
@@ -99,7 +96,7 @@ public sealed interface Resource {
         }
 
         public PrimaryVolume(String group, Volume volume, String appliance, Claim claim) {
-            this(group, volume, appliance, claim, false);
+            this(group, volume, appliance, claim, false, false);
         }
 
         public PrimaryVolume withVolume(Volume other) {
@@ -349,16 +346,13 @@ public sealed interface Resource {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
             List<String> mixed)
             implements Resource {
-        public NfsServer(String group, List<Share> shares, Map<String, String> mounts, String state, boolean kernel) {
-            this(group, shares, mounts, state, kernel, Optional.empty(), List.of());
-        }
 
         public NfsServer withShares(List<Share> changed) {
             return new NfsServer(group, changed, mounts, state, kernel, settings, mixed);
         }
 
         public NfsServer(String group, List<Share> shares, Map<String, String> mounts, String state) {
-            this(group, shares, mounts, state, false);
+            this(group, shares, mounts, state, false, Optional.empty(), List.of());
         }
 
         @Override
@@ -390,12 +384,9 @@ public sealed interface Resource {
 
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unmodified)
             implements Resource {
-        public IscsiServer(String group, List<IscsiTarget> targets, Map<String, String> mounts, List<String> portals) {
-            this(group, targets, mounts, portals, false);
-        }
 
         public IscsiServer(String group, List<IscsiTarget> targets, Map<String, String> mounts) {
-            this(group, targets, mounts, List.of());
+            this(group, targets, mounts, List.of(), false);
         }
 
         public IscsiServer withTargets(List<IscsiTarget> others) {

@@ -42,6 +42,7 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 /** A sample of each type that is stored or sent, with every field set. */
 public final class Stored {
@@ -66,7 +67,7 @@ public final class Stored {
             List.of(new Lun(1, "tank", "luns/vm-1", 64L << 20, "5f0c3b2a19d84e77")),
             List.of("iqn.1993-08.org.debian:01:ab12"),
             List.of());
-    private static final AutoService NIGHTLY = new AutoService(
+    private static final AutoService NIGHTLY = Make.autoService(
             "nightly",
             AutoService.Kind.SNAP,
             "tank",
@@ -79,7 +80,7 @@ public final class Stored {
             AutoService.Selection.NONE,
             true,
             AT);
-    private static final AutoService OFFSITE = new AutoService(
+    private static final AutoService OFFSITE = Make.autoService(
             "offsite",
             AutoService.Kind.SYNC,
             "tank",
@@ -92,7 +93,7 @@ public final class Stored {
             AutoService.Selection.NONE,
             false,
             AT);
-    private static final AutoService COLD = new AutoService(
+    private static final AutoService COLD = Make.autoService(
             "cold",
             AutoService.Kind.TIER,
             "tank",
@@ -137,7 +138,7 @@ public final class Stored {
                 new GroupEvent.ConflictFound(3, CLAIM, AT),
                 new GroupEvent.Serving(4, "files-2", "boot-1", AT),
                 new GroupEvent.Released(5, "undo", AT),
-                new GroupEvent.OperationOpened(6, "files-2", Optional.of("a"), AT),
+                new GroupEvent.OperationOpened(6, "files-2", Optional.of("a"), AT, false),
                 new GroupEvent.OperationReopened(7, "files-2", "undo", AT),
                 new GroupEvent.OperationEnded(8, "files-2", "DONE", AT),
                 new GroupEvent.FellSilent(9, "a", AT),
@@ -170,9 +171,9 @@ public final class Stored {
                 new SagaEvent.StepFailed(5, "storage.primary.tank", "no space", 12, AT),
                 new SagaEvent.TurnedBack(6, "undo", AT),
                 new SagaEvent.InverseIntended(7, "storage.primary.tank", AT),
-                new SagaEvent.StepUndone(8, "storage.primary.tank", 12, AT),
-                new SagaEvent.InverseFailed(9, "storage.primary.tank", "busy", 2, AT),
-                new SagaEvent.UndoRequested(10, "a", "root", "a is back", AT),
+                new SagaEvent.StepUndone(8, "storage.primary.tank", 12, AT, List.of()),
+                new SagaEvent.InverseFailed(9, "storage.primary.tank", "busy", 2, AT, List.of()),
+                Make.undoRequested(10, "a", "root", "a is back", AT),
                 new SagaEvent.Permitted(11, CLAIM, List.of(TARGET), 15_000, AT),
                 new SagaEvent.HandOverEnded(12, true, "a has opened", AT),
                 new SagaEvent.UndoGivenUp(12, "could not be taken down: mount /x: busy", AT),
@@ -184,7 +185,7 @@ public final class Stored {
 
     public static List<PeerMessage> messages() {
         return List.of(
-                new GroupMessage.Beat(
+                Make.beat(
                         "a",
                         "files",
                         "boot-1",
@@ -201,23 +202,23 @@ public final class Stored {
                 new GroupMessage.Definition("a", "files", GROUP, CLAIM),
                 new GroupMessage.DefinitionKept("b", "files", 3, Optional.of("b is no member of it")),
                 new GroupMessage.Destroyed("a", "files"),
-                new GroupMessage.Propose("b", "files", CLAIM),
-                new GroupMessage.Acknowledge("c", "files", CLAIM, CLAIM),
+                Make.propose("b", "files", CLAIM),
+                Make.acknowledge("c", "files", CLAIM, CLAIM),
                 new GroupMessage.OfferPermit("b", "files", CLAIM),
                 new GroupMessage.AskPermit("a", "files", CLAIM, "n1"),
-                new GroupMessage.Permit("b", "files", CLAIM, "n1", GROUP, List.of(TARGET), 15_000),
+                new GroupMessage.Permit("b", "files", CLAIM, "n1", GROUP, List.of(TARGET), 15_000, Optional.empty()),
                 new GroupMessage.Opened("a", "files", CLAIM),
                 new GroupMessage.NotOpened("a", "files", CLAIM, "no carrier"),
-                new MirrorMessage.OpenTarget("a", "files", VOLUME, CLAIM, true),
+                new MirrorMessage.OpenTarget("a", "files", VOLUME, CLAIM, true, Optional.empty()),
                 new MirrorMessage.TargetOpened("b", "files", CLAIM, TARGET),
                 new MirrorMessage.TargetRefused("b", "files", "tank", CLAIM, "it serves"),
                 new MirrorMessage.Begins("a", "files", VOLUME, CLAIM, TARGET),
                 new MirrorMessage.Begun("b", "files", TARGET, Optional.of("it serves")),
                 new MirrorMessage.Synced("a", "files", VOLUME, CLAIM, "09af77c2"),
                 new MirrorMessage.WentSolo("a", "files", VOLUME, CLAIM, "09af77c2"),
-                new MirrorMessage.CreateReplica("a", "files", VOLUME),
+                new MirrorMessage.CreateReplica("a", "files", VOLUME, Optional.empty(), Optional.empty()),
                 new MirrorMessage.ReplicaCreated("b", "files", "tank", Optional.of("no space")),
-                new MirrorMessage.DestroyReplica("a", "files", VOLUME),
+                new MirrorMessage.DestroyReplica("a", "files", VOLUME, Optional.empty()),
                 new MirrorMessage.PrepareReplica("a", "files", VOLUME, MirrorMessage.PrepareReplica.Action.CHECK),
                 new MirrorMessage.ResizeReplica("a", "files", "g1", VOLUME, CLAIM, Optional.of("5f1c")),
                 new MirrorMessage.ReplicaWorking("b", "files", "tank"),
@@ -225,11 +226,11 @@ public final class Stored {
                         "b", "files", "g1", Optional.of(new Target("tank", "10.78.0.12", 7810, "e")), Optional.empty()),
                 new MirrorMessage.AskSums("a", "files", VOLUME, "q1", 32, 16),
                 new MirrorMessage.Sums("b", "files", "q1", List.of(907_060_870L, 0L), Optional.empty()),
-                new SurveyMessage.AskSurvey("a", "s1", false),
+                new SurveyMessage.AskSurvey("a", "s1", false, Optional.empty(), false),
                 new SurveyMessage.Survey(
                         "b",
                         "s1",
-                        new Views.SurveyView(
+                        Make.surveyView(
                                 "b",
                                 List.of(new Views.NicView(
                                         "eth0", "02:00:00:00:00:01", true, List.of("10.77.0.12/24"), "free")),
@@ -288,10 +289,10 @@ public final class Stored {
                 new GroupMessage.Definition(
                         "b", "files", GROUP.towards(GROUP.terms().of("c", List.of("c", "b"))), CLAIM),
                 "group-message.propose.2",
-                new GroupMessage.Propose("b", "files", CLAIM, 4, "m3"),
+                new GroupMessage.Propose("b", "files", CLAIM, 4, "m3", Optional.empty()),
                 "survey-message.survey.2",
                 new SurveyMessage.Survey(
-                        "w", "s1", new Views.SurveyView("w", List.of(), List.of(), true, List.of("a", "b"))));
+                        "w", "s1", Make.surveyView("w", List.of(), List.of(), true, List.of("a", "b"))));
     }
 
     private static Views.SurveyView surveyOfDisks() {
@@ -304,7 +305,8 @@ public final class Stored {
                 List.of("a"),
                 List.of(
                         new Views.StorageView("drbd:", List.of(web), ""),
-                        new Views.StorageView(Views.StorageView.POOL, List.of(), "zpool does not answer")));
+                        new Views.StorageView(Views.StorageView.POOL, List.of(), "zpool does not answer")),
+                List.of());
     }
 
     private static IscsiTarget guarded() {

@@ -8,6 +8,7 @@ import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
+import sfo.testing.Make;
 
 /** Sample events and messages for managed DRBD volumes, keyed by golden file name. */
 final class StoredDrbd {
@@ -15,7 +16,8 @@ final class StoredDrbd {
             .volumes()
             .get(0)
             .on(Map.of("a", "drbd:sfo-files.tank", "b", "drbd:sfo-files.tank"))
-            .withManagedDrbd(Optional.of(new ManagedDrbd("5f0c", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
+            .withManagedDrbd(
+                    Optional.of(new ManagedDrbd("5f0c", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"), false)));
 
     private StoredDrbd() {}
 
@@ -29,13 +31,14 @@ final class StoredDrbd {
                 "group-event.defined.managed-drbd",
                 new GroupEvent.Defined(1, Stored.GROUP.withVolumes(List.of(VOLUME)), Stored.AT),
                 "mirror-message.create-replica.managed-drbd",
-                new MirrorMessage.CreateReplica("a", "files", VOLUME, Optional.of(new ManagedDrbd.Secret("ab12"))),
+                new MirrorMessage.CreateReplica(
+                        "a", "files", VOLUME, Optional.of(new ManagedDrbd.Secret("ab12")), Optional.empty()),
                 "mirror-message.replica-created.managed-drbd",
                 new MirrorMessage.ReplicaCreated(
                         "b",
                         "files",
                         "tank",
                         Optional.empty(),
-                        Optional.of(new ManagedDrbd.Survey("10.78.0.12", 1L << 30, List.of(0), List.of(7789)))));
+                        Optional.of(Make.survey("10.78.0.12", 1L << 30, List.of(0), List.of(7789)))));
     }
 }

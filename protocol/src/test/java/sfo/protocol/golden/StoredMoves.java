@@ -37,9 +37,16 @@ final class StoredMoves {
                         false,
                         false,
                         "b",
-                        ""),
+                        "",
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        List.of(),
+                        false,
+                        Optional.empty(),
+                        Optional.empty()),
                 "saga-event.undo-requested.move",
-                new SagaEvent.UndoRequested(10, "b", "root", "kernel update", Stored.AT, true),
+                new SagaEvent.UndoRequested(10, "b", "root", "kernel update", Stored.AT, true, false),
                 "saga-event.undo-requested.force",
                 new SagaEvent.UndoRequested(10, "b", "root", "", Stored.AT, true, true),
                 "saga-event.step-undone.evicted",
@@ -80,7 +87,8 @@ final class StoredMoves {
                         ExitCode.DONE,
                         "0 steps",
                         List.of(new Reason("IN-MAINTENANCE", Reason.Weight.WARNS, "a is in maintenance", "wait")),
-                        Optional.of(new Views.PlanView(new Plan("files", "a", "a", List.of()), "3f9a0c12d4e5", 900)),
+                        Optional.of(new Views.PlanView(
+                                new Plan("files", "a", "a", List.of()), "3f9a0c12d4e5", 900, Optional.empty())),
                         Optional.empty()));
     }
 }

@@ -101,7 +101,14 @@ final class StoredProtection {
                         false,
                         false,
                         "",
-                        "fencing failed"),
+                        "fencing failed",
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        List.of(),
+                        false,
+                        Optional.empty(),
+                        Optional.empty()),
                 "group-message.forward.replica",
                 new GroupMessage.Forward(
                         "b",
@@ -147,7 +154,9 @@ final class StoredProtection {
                         Optional.empty(),
                         List.of(extension),
                         List.of(new LeaseExtension("a", "earlier:5")),
-                        true));
+                        true,
+                        Optional.empty(),
+                        Optional.empty()));
         return all;
     }
 
@@ -185,6 +194,11 @@ final class StoredProtection {
                         "",
                         "",
                         Optional.of(record),
+                        Optional.empty(),
+                        List.of(),
+                        List.of(),
+                        false,
+                        Optional.empty(),
                         Optional.empty()),
                 "group-message.beat.health",
                 new GroupMessage.Beat(
@@ -208,11 +222,16 @@ final class StoredProtection {
                                 false,
                                 List.of(Fault.Kind.DISK.hangs("tank", "it hangs")),
                                 "to move",
-                                "sfo move files --to b"))),
+                                "sfo move files --to b")),
+                        List.of(),
+                        List.of(),
+                        false,
+                        Optional.empty(),
+                        Optional.empty()),
                 "group-message.propose.basis",
                 new GroupMessage.Propose(
                         "b", "files", Stored.CLAIM, 3, "m7", Optional.of(GroupMessage.Propose.Basis.RECORD)),
                 "group-message.acknowledge.replicas",
-                new GroupMessage.Acknowledge("w", "files", Stored.CLAIM, Stored.CLAIM, Optional.of(record)));
+                new GroupMessage.Acknowledge("w", "files", Stored.CLAIM, Stored.CLAIM, Optional.of(record), ""));
     }
 }

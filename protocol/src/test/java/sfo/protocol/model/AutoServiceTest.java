@@ -17,6 +17,7 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Retention;
 import sfo.protocol.model.AutoService.Selection;
+import sfo.testing.Make;
 
 class AutoServiceTest {
     private static final Instant AT = Instant.parse("2026-11-22T12:00:00Z");
@@ -25,7 +26,7 @@ class AutoServiceTest {
 
     private static AutoService service(
             Kind kind, Retention retention, String to, boolean deletes, Selection selection) {
-        return new AutoService("s", kind, "tank", "@daily", "UTC", retention, "", to, deletes, selection, true, AT);
+        return Make.autoService("s", kind, "tank", "@daily", "UTC", retention, "", to, deletes, selection, true, AT);
     }
 
     private static final AutoService SCRUB = service(Kind.SCRUB, Retention.NONE, "", false, Selection.NONE);
@@ -53,7 +54,7 @@ class AutoServiceTest {
     @ParameterizedTest
     @ValueSource(strings = {".sfo", ".sfo/smb", "./.sfo", ".//.snapshots/x", "luns"})
     void rejectsAReservedDirectoryAsTheSource(String path) {
-        assertThatThrownBy(() -> new AutoService(
+        assertThatThrownBy(() -> Make.autoService(
                         "s",
                         Kind.SYNC,
                         "tank",
@@ -168,7 +169,7 @@ class AutoServiceTest {
 
     @Test
     void theDateOfASnapshotIsAtTheFirstDash20() {
-        AutoService snap = new AutoService(
+        AutoService snap = Make.autoService(
                 "keep-20",
                 Kind.SNAP,
                 "tank",

@@ -56,17 +56,6 @@ public final class GroupViews {
                     .filter(report -> ReleaseRules.isFailing(report.faults()))
                     .isPresent();
         }
-
-        public Known(
-                sfo.agent.rules.group.GroupState state,
-                GroupRules.Standing standing,
-                List<MirrorState> mirrors,
-                List<String> heard,
-                List<String> broken,
-                Optional<SagaState> saga,
-                String waiting) {
-            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of(), List.of(), Map.of(), List.of());
-        }
     }
 
     public static Views.GroupView view(Known k, String self) {

@@ -46,11 +46,7 @@ public sealed interface SagaInput extends SagaRequest {
      * @param failing whether a fault keeps this appliance from serving its clients
      */
     record Undo(String to, String user, String reason, boolean move, boolean force, boolean failing)
-            implements SagaInput {
-        public Undo(String to, String user, String reason) {
-            this(to, user, reason, false, false, false);
-        }
-    }
+            implements SagaInput {}
 
     /** Reverts the steps, because another appliance owns the group. */
     record Release(String why) implements SagaInput {}

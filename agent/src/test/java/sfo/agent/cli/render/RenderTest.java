@@ -116,7 +116,7 @@ class RenderTest {
                                 List.of("network.host"),
                                 5000,
                                 false)));
-        Views.PlanView view = new Views.PlanView(plan, "3f9a0c12d4e5", 1250);
+        Views.PlanView view = new Views.PlanView(plan, "3f9a0c12d4e5", 1250, Optional.empty());
         assertThat(OperationTables.plan(view, false, false, 80)).isEqualTo("""
                 Plan 3f9a0c12d4e5: b takes over g1 from a in about 1.25 s
 

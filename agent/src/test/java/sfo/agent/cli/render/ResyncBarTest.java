@@ -37,11 +37,15 @@ class ResyncBarTest {
                 List.of(mirror),
                 List.of(),
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false);
     }
 
     private static String status(Views.GroupView group) {
-        Views.StatusView status = new Views.StatusView("a", "0.1.0", "boot", List.of(), List.of(group));
+        Views.StatusView status =
+                new Views.StatusView("a", "0.1.0", "boot", List.of(), List.of(group), Optional.empty());
         return new StatusPage(status, Optional.empty(), List.of(), false, NOW).text(80);
     }
 

@@ -44,13 +44,22 @@ class StatusPageTest {
                 List.of(mirror),
                 List.of(),
                 List.of(reasons),
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false);
         return new Views.StatusView(
-                self, "0.1.0", "boot", List.of(member("a", "up", self), member("b", "up", self)), List.of(group));
+                self,
+                "0.1.0",
+                "boot",
+                List.of(member("a", "up", self), member("b", "up", self)),
+                List.of(group),
+                Optional.empty());
     }
 
     private static Views.MemberView member(String name, String state, String self) {
-        return new Views.MemberView(name, "akka://sfo@host:7800", state, name.equals(self), false, Optional.of(NOW));
+        return new Views.MemberView(
+                name, "akka://sfo@host:7800", state, name.equals(self), false, Optional.of(NOW), false);
     }
 
     private static String text(Views.StatusView status) {
@@ -134,9 +143,11 @@ class StatusPageTest {
 
     @Test
     void creatingAGroupIsSuggestedOnlyIfAllMembersRespond() {
-        assertThat(text(new Views.StatusView("a", "0.1.0", "x", List.of(member("b", "up", "a")), List.of())))
+        assertThat(text(new Views.StatusView(
+                        "a", "0.1.0", "x", List.of(member("b", "up", "a")), List.of(), Optional.empty())))
                 .contains("sfo group create");
-        assertThat(text(new Views.StatusView("a", "0.1.0", "x", List.of(member("b", "absent", "a")), List.of())))
+        assertThat(text(new Views.StatusView(
+                        "a", "0.1.0", "x", List.of(member("b", "absent", "a")), List.of(), Optional.empty())))
                 .contains("Waiting for b to respond")
                 .doesNotContain("sfo group create");
     }

@@ -45,7 +45,10 @@ class AlertRulesTest {
                 List.of(Sample.side(sync)),
                 List.of(new Views.BackupView("a", 1, backup, "", 1, "b", true, "")),
                 reasons,
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false);
         Views.CheckView check = (Views.CheckView) CheckVerdict.of("files", self, false, reasons, Optional.empty())
                 .body()
                 .orElseThrow();
@@ -61,7 +64,7 @@ class AlertRulesTest {
                 Optional.of(overdueAt));
         return new Observation(
                 NOW,
-                new Views.StatusView(self, "1", "boot", List.of(), List.of(group)),
+                new Views.StatusView(self, "1", "boot", List.of(), List.of(group), Optional.empty()),
                 down,
                 Map.of("files", check),
                 List.of(service),

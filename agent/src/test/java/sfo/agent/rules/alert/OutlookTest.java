@@ -50,7 +50,8 @@ class OutlookTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(new Health(served, List.of(), "", "")),
-                        false)));
+                        false)),
+                Optional.empty());
     }
 
     private Verdict on(String self) {

@@ -27,6 +27,7 @@ import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
+import sfo.testing.Make;
 
 /** Tests the validation, retention, file selection and status of auto-services. */
 class AutoRulesTest {
@@ -46,7 +47,7 @@ class AutoRulesTest {
     }
 
     private static AutoService snap(String name, int count, int days) {
-        return new AutoService(
+        return Make.autoService(
                 name,
                 Kind.SNAP,
                 "tank",
@@ -62,7 +63,7 @@ class AutoRulesTest {
     }
 
     private static AutoService sync(String to) {
-        return new AutoService(
+        return Make.autoService(
                 "offsite",
                 Kind.SYNC,
                 "tank",
@@ -124,7 +125,7 @@ class AutoRulesTest {
 
     @Test
     void namesMembersWithoutCopyTools() {
-        List<Views.SurveyView> surveys = List.of(new Views.SurveyView(
+        List<Views.SurveyView> surveys = List.of(Make.surveyView(
                 "b", List.of(), List.of(new Views.PluginView(AutoService.COPYING, "x", "y", false, List.of("rsync")))));
         GroupDefinition copies = AutoRules.with(btrfs(), sync("/backup"));
         assertThat(Prerequisites.toChange(btrfs(), copies, surveys))
@@ -218,7 +219,7 @@ class AutoRulesTest {
 
     private static AutoService inZone(String zone) {
         AutoService s = Sample.scrub("s", "tank", "@daily", NOON);
-        return new AutoService(
+        return Make.autoService(
                 s.name(),
                 s.kind(),
                 s.volume(),

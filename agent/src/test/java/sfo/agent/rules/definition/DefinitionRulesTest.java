@@ -22,6 +22,7 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Share.Protocol;
 import sfo.protocol.model.Volume;
+import sfo.testing.Make;
 
 class DefinitionRulesTest {
     private static final GroupDefinition GROUP = Sample.group();
@@ -119,8 +120,8 @@ class DefinitionRulesTest {
         Views.NicView used = new Views.NicView("eth0", "02:00:00:00:00:01", true, List.of(), "carries the mirrors");
         Views.NicView other = new Views.NicView("eth9", "02:00:00:00:00:02", true, List.of(), "free");
         Views.PluginView samba = new Views.PluginView("SmbServer", "share", "", false, List.of("smbd (samba)"));
-        Views.SurveyView a = new Views.SurveyView("a", List.of(used), List.of());
-        Views.SurveyView b = new Views.SurveyView("b", List.of(other), List.of(samba));
+        Views.SurveyView a = Make.surveyView("a", List.of(used), List.of());
+        Views.SurveyView b = Make.surveyView("b", List.of(other), List.of(samba));
 
         assertThat(DefinitionRules.flaws(GROUP, List.of(a))).satisfiesExactly(Says.text("b is not responding"));
         assertThat(DefinitionRules.flaws(GROUP, List.of(a, b)))
@@ -148,24 +149,24 @@ class DefinitionRulesTest {
                         Says.text("eth0 of a", "spare", "carries the mirrors"),
                         Says.text("eth0 of b", "spare", "carries the mirrors"));
         assertThat(DefinitionRules.flaws(
-                        GROUP, List.of(new Views.SurveyView("a", List.of(more, more), List.of()), survey("b", free))))
+                        GROUP, List.of(Make.surveyView("a", List.of(more, more), List.of()), survey("b", free))))
                 .containsExactly("no NIC \"eth0\" on a: expected one of eth1, eth1");
         assertThat(DefinitionRules.flaws(Sample.members("a", "c"), List.of(survey("a", free), survey("c", free))))
                 .satisfiesExactly(Says.text("no NIC of c", "fo0"));
 
-        Views.SurveyView lacking = new Views.SurveyView("b", List.of(free), List.of(lease));
+        Views.SurveyView lacking = Make.surveyView("b", List.of(free), List.of(lease));
         assertThat(DefinitionRules.flaws(GROUP, List.of(survey("a", free), lacking)))
                 .isEmpty();
         GroupDefinition leased = GROUP.withLease(Optional.of(new Lease(5)));
         assertThat(DefinitionRules.flaws(leased, List.of(survey("a", free), lacking)))
                 .containsExactly("b lacks nft (on b, run: sfo plugin list)");
-        Views.SurveyView both = new Views.SurveyView("b", List.of(free), List.of(lease, host));
+        Views.SurveyView both = Make.surveyView("b", List.of(free), List.of(lease, host));
         assertThat(DefinitionRules.flaws(leased, List.of(survey("a", free), both)))
                 .containsExactly("b lacks nft, ip (on b, run: sfo plugin list)");
     }
 
     private static Views.SurveyView survey(String appliance, Views.NicView... nics) {
-        return new Views.SurveyView(appliance, List.of(nics), List.of());
+        return Make.surveyView(appliance, List.of(nics), List.of());
     }
 
     private static GroupDefinition spare(GroupDefinition d) {
@@ -193,7 +194,7 @@ class DefinitionRulesTest {
         GroupDefinition changed = DefinitionRules.withMac(two, "fo1", given);
         FailoverInterface second = two.interfaces().get(1);
         assertThat(changed)
-                .isEqualTo(new GroupDefinition(
+                .isEqualTo(Make.groupDefinition(
                         "files",
                         4,
                         "a",
@@ -278,8 +279,8 @@ class DefinitionRulesTest {
         Views.NicView nic = new Views.NicView("eth0", "02:00:00:00:00:01", true, List.of(), "free");
         Views.PluginView tgt =
                 new Views.PluginView("IscsiServer", "target", "", false, List.of("tgtd: apt-get install tgt"));
-        Views.SurveyView a = new Views.SurveyView("a", List.of(nic), List.of(tgt));
-        Views.SurveyView b = new Views.SurveyView("b", List.of(nic), List.of());
+        Views.SurveyView a = Make.surveyView("a", List.of(nic), List.of(tgt));
+        Views.SurveyView b = Make.surveyView("b", List.of(nic), List.of());
         assertThat(DefinitionRules.flaws(GROUP, List.of(a, b))).isEmpty();
         GroupDefinition targets = GROUP.withTargets(List.of(Sample.target("vm", 1)));
         assertThat(DefinitionRules.flaws(targets, List.of(a, b)))

@@ -24,6 +24,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
+import sfo.testing.Make;
 
 /** The group "files" is active on a, and b is its standby. */
 class DiscoveryRulesTest {
@@ -41,7 +42,7 @@ class DiscoveryRulesTest {
     }
 
     private static SurveyView has(String appliance, StorageView... storage) {
-        return new SurveyView(appliance, List.of(), List.of()).with(List.of(storage));
+        return Make.surveyView(appliance, List.of(), List.of()).with(List.of(storage));
     }
 
     private static List<TravelView> travels(String self, SurveyView... surveys) {

@@ -23,8 +23,8 @@ class ExistingDataRulesTest {
     private static Optional<Reason> against(ExistingData data, List<String> features, String replica, String state) {
         StorageView mirrors = new StorageView(
                 StorageView.MIRROR, List.of(new FoundView(StorageView.MIRROR + replica, 1, "ext4", state, "")), "");
-        SurveyView survey =
-                new SurveyView("b", List.of(), List.of(), false, List.of(), List.of(mirrors), features, List.of());
+        SurveyView survey = new SurveyView(
+                "b", List.of(), List.of(), false, List.of(), List.of(mirrors), features, List.of(), List.of());
         return ExistingDataRules.against("b", "g1", "tank", data, List.of(survey));
     }
 

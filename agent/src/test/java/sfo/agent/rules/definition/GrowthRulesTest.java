@@ -76,6 +76,7 @@ class GrowthRulesTest {
     }
 
     private static Views.SurveyView survey(String appliance, List<String> features) {
-        return new Views.SurveyView(appliance, List.of(), List.of(), false, List.of(), List.of(), features, List.of());
+        return new Views.SurveyView(
+                appliance, List.of(), List.of(), false, List.of(), List.of(), features, List.of(), List.of());
     }
 }

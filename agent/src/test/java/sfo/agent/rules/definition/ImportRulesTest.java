@@ -158,6 +158,6 @@ class ImportRulesTest {
     }
 
     private static Import.Found found(Protocol protocol, String name, String path) {
-        return new Import.Found("f", protocol, name, path, false, false, List.of(), Map.of(), List.of());
+        return new Import.Found("f", protocol, name, path, false, false, List.of(), Map.of(), List.of(), List.of());
     }
 }

@@ -49,9 +49,9 @@ class ImportedExportsTest {
     @Test
     void warnsIfGaneshaHidesAnInnerExportFromNfsV4Clients() {
         Import.Found outer = new Import.Found(
-                "f", Share.Protocol.NFS, "", "/a", false, false, List.of("10.0.0.1"), Map.of(), List.of());
-        Import.Found inner =
-                new Import.Found("f", Share.Protocol.NFS, "", "/a/b", false, false, List.of(), Map.of(), List.of());
+                "f", Share.Protocol.NFS, "", "/a", false, false, List.of("10.0.0.1"), Map.of(), List.of(), List.of());
+        Import.Found inner = new Import.Found(
+                "f", Share.Protocol.NFS, "", "/a/b", false, false, List.of(), Map.of(), List.of(), List.of());
         assertThat(new ImportWarnings(Sample.group(), List.of(outer, inner)).of(inner))
                 .singleElement()
                 .asString()

@@ -29,6 +29,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
+import sfo.testing.Make;
 
 class ManagedDrbdRulesTest {
     private static final Volume DRAFT = Sample.volume("tank").on(Map.of("a", "/dev/sdb", "b", "/dev/sdc"));
@@ -41,8 +42,8 @@ class ManagedDrbdRulesTest {
                 "1",
                 known,
                 List.of(
-                        new ManagedDrbd.Survey("10.0.0.1", 2L << 40, List.of(100), List.of(DRAFT.port() + 1)),
-                        new ManagedDrbd.Survey("10.0.0.2", 1L << 40, List.of(101), List.of(DRAFT.port()))));
+                        Make.survey("10.0.0.1", 2L << 40, List.of(100), List.of(DRAFT.port() + 1)),
+                        Make.survey("10.0.0.2", 1L << 40, List.of(101), List.of(DRAFT.port()))));
     }
 
     private static GroupDefinition group() {
@@ -149,7 +150,7 @@ class ManagedDrbdRulesTest {
 
     @Test
     void aMemberWithoutWireGuardIsRefusedUnlessEveryMemberTurnsEncryptionOff() {
-        var plain = new ManagedDrbd.Survey("10.0.0.1", 1L << 30, List.of(), List.of());
+        var plain = Make.survey("10.0.0.1", 1L << 30, List.of(), List.of());
         var encrypting =
                 new ManagedDrbd.Survey("10.0.0.1", 1L << 30, List.of(), List.of(), 0, true, 0, Optional.empty());
         var lacking =
@@ -167,7 +168,7 @@ class ManagedDrbdRulesTest {
 
     @Test
     void oneMemberRequiresEncryptionWhichOlderVotersCannotStore() {
-        var plain = new ManagedDrbd.Survey("10.0.0.1", 1L << 30, List.of(), List.of());
+        var plain = Make.survey("10.0.0.1", 1L << 30, List.of(), List.of());
         var encrypting =
                 new ManagedDrbd.Survey("10.0.0.2", 1L << 30, List.of(), List.of(), 0, true, 0, Optional.empty());
         Volume volume = ManagedDrbdRules.plan("g1", DRAFT, 0, "1", List.of(), List.of(plain, encrypting));
@@ -190,7 +191,7 @@ class ManagedDrbdRulesTest {
 
     @Test
     void anOlderAgentCannotJoin() {
-        Views.SurveyView older = new Views.SurveyView("c", List.of(), List.of(), false, List.of());
+        Views.SurveyView older = Make.surveyView("c", List.of(), List.of(), false, List.of());
         assertThat(Prerequisites.toJoin(group(), older))
                 .anyMatch(reason -> reason.text().contains("--engine drbd"));
     }

@@ -19,6 +19,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
+import sfo.testing.Make;
 
 /** Tests membership changes of a group that is active on b. */
 @Timeout(20)
@@ -120,7 +121,7 @@ class MembersTest {
     }
 
     private static Views.SurveyView survey(String appliance, List<String> nics, boolean witness, String... peers) {
-        return new Views.SurveyView(
+        return Make.surveyView(
                 appliance,
                 nics.stream()
                         .map(n -> new Views.NicView(n, "02:00:00:00:00:01", true, List.of(), "free"))

@@ -25,6 +25,7 @@ import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Terms;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 class ProtectionRulesTest {
     private static final GroupDefinition PAIR = FakeOperations.G1;
@@ -79,15 +80,15 @@ class ProtectionRulesTest {
 
     @Test
     void theLeaseCannotBeRemovedWhileAutomaticFailoverIsOn() {
-        Requests.TermsChange noLease =
-                new Requests.TermsChange("g1", Optional.of(Optional.empty()), List.of(), List.of());
+        Requests.TermsChange noLease = new Requests.TermsChange(
+                "g1", Optional.of(Optional.empty()), List.of(), List.of(), Optional.empty(), Optional.empty());
         assertThatThrownBy(() -> DefinitionRules.withTerms(witnessed(4).withAutoFailover(ON), noLease))
                 .hasMessageContaining("--auto-failover off");
     }
 
     @Test
     void anOlderWitnessWouldDropTheNewFields() {
-        Views.SurveyView older = new Views.SurveyView("w", List.of(), List.of(), true, List.of("a", "b"));
+        Views.SurveyView older = Make.surveyView("w", List.of(), List.of(), true, List.of("a", "b"));
         GroupDefinition existing = witnessed(4).withServerSettings(ServerSettings.DEFAULT);
         assertThat(Prerequisites.toVote(existing, older)).isEmpty();
         assertThat(Prerequisites.toVote(existing.withAutoFailover(ON), older).map(Reason::code))

@@ -20,7 +20,8 @@ class RemovedUsersTest {
         Requests.NewUser asked = new Requests.NewUser("g1", "ann", Optional.empty(), Map.of());
         List<Reason> findings =
                 List.of(ReasonCode.CHECK_INCOMPLETE.warns("b could not be checked completely", "try again"));
-        SurveyView slow = new SurveyView("b", List.of(), List.of(), false, List.of(), List.of(), List.of(), findings);
+        SurveyView slow =
+                new SurveyView("b", List.of(), List.of(), false, List.of(), List.of(), List.of(), findings, List.of());
 
         assertThatThrownBy(() -> RemovedUsers.needAbsent(Sample.group(), user, asked, List.of(), List.of(slow)))
                 .hasMessageContainingAll("b could not be checked", "Repeat the command")

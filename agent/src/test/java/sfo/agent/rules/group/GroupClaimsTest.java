@@ -21,6 +21,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
+import sfo.testing.Make;
 
 /** Tests the conclusions that a member draws from heartbeats (I1 and I7). */
 class GroupClaimsTest {
@@ -42,7 +43,7 @@ class GroupClaimsTest {
     }
 
     private static Beat beat(String from, Claim claim, boolean serving) {
-        return new Beat(from, "g", "boot", 1, claim, serving, !serving, List.of(), List.of(), "", Map.of(), false);
+        return Make.beat(from, "g", "boot", 1, claim, serving, !serving, List.of(), List.of(), "", Map.of(), false);
     }
 
     private static List<Conclusion> of(GroupState state, Claim permit, Beat beat, long agreed) {
@@ -91,7 +92,8 @@ class GroupClaimsTest {
 
     @Test
     void operationRecordsThePreviousOwner() {
-        GroupState open = knows(A3, "a", "b").apply(new GroupEvent.OperationOpened(3, "g-3", Optional.of("b"), NOW));
+        GroupState open =
+                knows(A3, "a", "b").apply(new GroupEvent.OperationOpened(3, "g-3", Optional.of("b"), NOW, false));
         assertThat(open.returnsTo()).contains("b");
         assertThat(open.apply(new GroupEvent.OperationEnded(4, "g-3", "", NOW)).returnsTo())
                 .isEmpty();
@@ -113,7 +115,7 @@ class GroupClaimsTest {
                         2))
                 .isEmpty();
         assertThat(afterBoot(
-                        idle.apply(new GroupEvent.OperationOpened(3, "g-3", Optional.empty(), NOW)),
+                        idle.apply(new GroupEvent.OperationOpened(3, "g-3", Optional.empty(), NOW, false)),
                         beat("b", A3, false),
                         2))
                 .isEmpty();
@@ -121,7 +123,7 @@ class GroupClaimsTest {
         assertThat(afterBoot(serves, beat("b", A3, false), 2)).isEmpty();
         GroupState served = idle.apply(new GroupEvent.Serving(3, "g-3", "boot", NOW));
         assertThat(afterBoot(served, beat("b", A3, false), 2)).containsExactly(confirmed);
-        Beat forgot = new Beat("b", "g", "boot", 1, A3, false, true, List.of(), List.of(), "", Map.of(), true);
+        Beat forgot = Make.beat("b", "g", "boot", 1, A3, false, true, List.of(), List.of(), "", Map.of(), true);
         assertThat(afterBoot(idle, forgot, 2)).isEmpty();
     }
 
@@ -152,7 +154,7 @@ class GroupClaimsTest {
     }
 
     private static Beat told(MirrorState... mirrors) {
-        return new Beat("b", "g", "boot", 3, A3, false, true, List.of(mirrors), List.of(), "", Map.of(), false);
+        return Make.beat("b", "g", "boot", 3, A3, false, true, List.of(mirrors), List.of(), "", Map.of(), false);
     }
 
     @Test

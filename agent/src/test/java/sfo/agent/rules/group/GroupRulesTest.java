@@ -18,6 +18,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
+import sfo.testing.Make;
 
 /** Tests the heartbeat rules behind I1 and I7. */
 class GroupRulesTest {
@@ -98,7 +99,7 @@ class GroupRulesTest {
     @Test
     void doesNotConfirmAnApplianceThatIsStillClaiming() {
         GroupState claiming =
-                knows(defined(), A1).apply(new GroupEvent.OperationOpened(3, "files-1", Optional.empty(), NOON));
+                knows(defined(), A1).apply(new GroupEvent.OperationOpened(3, "files-1", Optional.empty(), NOON, false));
         assertThat(GroupRules.standing(claiming, "a", "boot")).isEqualTo(Standing.STANDS_BY);
         assertThat(conclude(claiming, Sample.standingBy("b", A1))).isEmpty();
     }
@@ -138,7 +139,7 @@ class GroupRulesTest {
 
     @Test
     void onlyAMemberThatKnowsTheClaimAndServesNothingConfirms() {
-        Beat started = new Beat("b", "files", "x", 3, A1, false, true, List.of(), List.of(), "", Map.of(), false);
+        Beat started = Make.beat("b", "files", "x", 3, A1, false, true, List.of(), List.of(), "", Map.of(), false);
         assertThat(afterBoot(A1, started))
                 .as("it has not looked at its volumes yet")
                 .isEmpty();
@@ -151,7 +152,7 @@ class GroupRulesTest {
         assertThat(afterBoot(A1, Sample.standingBy("b", Claim.NONE))).isEmpty();
         Beat whole = Sample.standingBy("b", A1);
         Beat releasing =
-                new Beat("b", "files", "x", 3, A1, false, false, whole.mirrors(), List.of(), "", Map.of(), false);
+                Make.beat("b", "files", "x", 3, A1, false, false, whole.mirrors(), List.of(), "", Map.of(), false);
         assertThat(afterBoot(A1, releasing))
                 .as("it knows that it is superseded, and still releases")
                 .isEmpty();
@@ -197,7 +198,7 @@ class GroupRulesTest {
         Beat old = Sample.standingBy("b", A1);
         GroupState state = serving(A1).apply(new GroupEvent.Defined(4, newer, NOON));
         assertThat(conclude(state, old)).containsExactly(new Conclusion.SendDefinition());
-        Beat ahead = new Beat("b", "files", "x", 9, A1, false, true, List.of(), List.of(), "", Map.of(), false);
+        Beat ahead = Make.beat("b", "files", "x", 9, A1, false, true, List.of(), List.of(), "", Map.of(), false);
         assertThat(conclude(state, ahead)).containsExactly(new Conclusion.AskDefinition());
     }
 
@@ -211,9 +212,9 @@ class GroupRulesTest {
     void sagasAreNamedByGenerationAndNumberedWhereThereAreSeveral() {
         GroupState state = defined();
         assertThat(state.nextSaga("files", 2)).isEqualTo("files-2");
-        state = state.apply(new GroupEvent.OperationOpened(2, "files-2", Optional.empty(), NOON))
+        state = state.apply(new GroupEvent.OperationOpened(2, "files-2", Optional.empty(), NOON, false))
                 .apply(new GroupEvent.OperationEnded(3, "files-2", "DONE", NOON))
-                .apply(new GroupEvent.OperationOpened(4, "files-20", Optional.empty(), NOON));
+                .apply(new GroupEvent.OperationOpened(4, "files-20", Optional.empty(), NOON, false));
         assertThat(state.nextSaga("files", 2)).isEqualTo("files-2.2");
         assertThat(state.nextSaga("files", 3)).isEqualTo("files-3");
         assertThat(state.openOperation()).contains("files-20");

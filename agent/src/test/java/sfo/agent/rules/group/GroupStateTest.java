@@ -20,7 +20,7 @@ class GroupStateTest {
             n -> new GroupEvent.Defined(n, Sample.group(), NOON),
             n -> new GroupEvent.ClaimKnown(n, claim(2, "b"), "", NOON),
             n -> new GroupEvent.ConflictFound(n, claim(2, "a"), NOON),
-            n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON),
+            n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON, false),
             n -> new GroupEvent.Serving(n, "files-2", "boot", NOON),
             n -> new GroupEvent.FellSilent(n, "a", NOON),
             n -> new GroupEvent.LookedAt(n, "a", true, NOON),

@@ -15,6 +15,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Lease;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.testing.Make;
 
 @Timeout(20)
 class LeaseRulesTest {
@@ -22,7 +23,7 @@ class LeaseRulesTest {
     private static final Claim B2 = Sample.claim(2, "b");
 
     private static Beat beat(String from, Claim claim, String heard, boolean abstains) {
-        return new Beat(
+        return Make.beat(
                 from, "g", "boot", 1, claim, false, true, List.of(), List.of(), "m", Map.of("a", heard), abstains);
     }
 

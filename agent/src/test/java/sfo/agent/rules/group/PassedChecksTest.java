@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.readiness.CheckVerdict;
@@ -25,7 +26,7 @@ class PassedChecksTest {
         GroupState state = GroupState.EMPTY
                 .apply(new GroupEvent.Defined(1, Sample.group(), Sample.NOON))
                 .apply(new GroupEvent.ClaimKnown(2, Sample.claim(1, "a"), "", Sample.NOON));
-        GroupViews.Known known = new GroupViews.Known(
+        GroupViews.Known known = MakeFacts.known(
                 state,
                 self.equals("a") ? Standing.HOLDS : Standing.STANDS_BY,
                 List.of(Sample.mirror(MirrorState.Sync.REPLICATING, Optional.empty())),

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.saga.SagaState;
@@ -30,6 +31,7 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 /** Tests the status and answers that operators see, and their exit codes. */
 class ViewsTest {
@@ -56,7 +58,7 @@ class ViewsTest {
     @Test
     void undoOutcomeDependsOnWhichApplianceServes() {
         SagaState undone = ended(
-                RUNNING.apply(new SagaEvent.UndoRequested(3, "a", "root", "", NOON))
+                RUNNING.apply(Make.undoRequested(3, "a", "root", "", NOON))
                         .apply(new SagaEvent.TurnedBack(4, "undo", NOON)),
                 Outcome.UNDONE);
         assertThat(SagaViews.answer(undone, false, 5).exit()).isEqualTo(ExitCode.DONE);
@@ -90,7 +92,7 @@ class ViewsTest {
         assertThat(view.steps())
                 .extracting(s -> s.id() + " " + s.state() + " " + s.millis() + " " + s.detail())
                 .containsExactly("one failed 17 no space", "two waiting 0 ");
-        SagaState undoing = state.apply(new SagaEvent.UndoRequested(5, "a", "root", "", NOON))
+        SagaState undoing = state.apply(Make.undoRequested(5, "a", "root", "", NOON))
                 .apply(new SagaEvent.TurnedBack(6, "undo", NOON));
         assertThat(SagaViews.view(undoing).state()).isEqualTo("UNDOING");
         assertThat(SagaViews.view(undoing).kind()).isEqualTo("undo");
@@ -120,7 +122,7 @@ class ViewsTest {
     @Test
     void anOperationIsShownInItsDirectionUntilItNeedsAttention() {
         SagaState back = RUNNING.apply(new SagaEvent.TurnedBack(3, "no", NOON));
-        SagaState undo = RUNNING.apply(new SagaEvent.UndoRequested(3, "a", "root", "", NOON))
+        SagaState undo = RUNNING.apply(Make.undoRequested(3, "a", "root", "", NOON))
                 .apply(new SagaEvent.TurnedBack(4, "undo", NOON));
         SagaState stuck = back.apply(new SagaEvent.Ended(4, Outcome.NEEDS_ATTENTION, List.of("x: y"), NOON));
         assertThat(operating(RUNNING, "")).isEqualTo(Views.GroupState.FAILING_OVER);
@@ -141,7 +143,7 @@ class ViewsTest {
         GroupState reopened =
                 serving(claim(2, "b")).apply(new GroupEvent.OperationReopened(4, "files-1", "undo", NOON));
         Views.GroupView view = GroupViews.view(
-                new GroupViews.Known(
+                MakeFacts.known(
                         reopened,
                         Standing.HOLDS,
                         List.of(),
@@ -228,7 +230,7 @@ class ViewsTest {
         GroupState home = serving(claim(1, "a"));
         List<MirrorState> solo = List.of(Sample.mirror(MirrorState.Sync.SOLO, Optional.of(NOON)));
         Views.GroupView view = GroupViews.view(
-                new GroupViews.Known(
+                MakeFacts.known(
                         home, Standing.HOLDS, solo, List.of("b"), List.of("gone"), Optional.empty(), "for nothing"),
                 "a");
         assertThat(view.definition()).isEqualTo(Sample.group());
@@ -241,8 +243,7 @@ class ViewsTest {
         assertThat(view.reasons()).extracting(r -> r.code()).containsExactly("NOT-SERVED", "MIRROR-BEHIND");
         assertThat(view.operation()).isEmpty();
         Views.GroupView other = GroupViews.view(
-                new GroupViews.Known(home, Standing.STANDS_BY, solo, List.of(), List.of("gone"), Optional.empty(), ""),
-                "b");
+                MakeFacts.known(home, Standing.STANDS_BY, solo, List.of(), List.of("gone"), Optional.empty(), ""), "b");
         assertThat(other.reasons()).as("only its holder can tell").isEmpty();
         assertThat(other.servedHere()).isFalse();
     }
@@ -276,7 +277,7 @@ class ViewsTest {
     void discoveryFindingsDoNotDegradeAGroup() {
         List<MirrorState> well = List.of(Sample.mirror(MirrorState.Sync.REPLICATING, Optional.of(NOON)));
         Reason more = new Reason("LEFT-BEHIND", Reason.Weight.WARNS, "web-3 matches web-*", "");
-        GroupViews.Known home = new GroupViews.Known(
+        GroupViews.Known home = MakeFacts.known(
                 serving(claim(1, "a")), Standing.HOLDS, well, List.of("b"), List.of(), Optional.empty(), "");
         Views.GroupView view = GroupViews.view(home, "a", List.of(), List.of(more));
         assertThat(view.state()).isEqualTo(Views.GroupState.NORMAL);
@@ -286,8 +287,8 @@ class ViewsTest {
 
     @Test
     void anOpenOperationIsShownUnlessTheJournalLacksIt() {
-        GroupState open =
-                serving(claim(2, "b")).apply(new GroupEvent.OperationOpened(4, "files-2", Optional.empty(), NOON));
+        GroupState open = serving(claim(2, "b"))
+                .apply(new GroupEvent.OperationOpened(4, "files-2", Optional.empty(), NOON, false));
         assertThat(view(open, Optional.of(RUNNING), "").operation()).contains(SagaViews.view(RUNNING));
         assertThat(view(open, Optional.of(RUNNING), "").waiting()).isEmpty();
         Views.GroupView lost = view(open, Optional.of(SagaState.EMPTY), "x");
@@ -311,7 +312,7 @@ class ViewsTest {
 
     private static Views.GroupView view(GroupState state, Optional<SagaState> saga, String waiting, String self) {
         return GroupViews.view(
-                new GroupViews.Known(state, Standing.STANDS_BY, List.of(), List.of(), List.of(), saga, waiting), self);
+                MakeFacts.known(state, Standing.STANDS_BY, List.of(), List.of(), List.of(), saga, waiting), self);
     }
 
     private static SagaState ended(SagaState state, Outcome outcome) {
@@ -328,7 +329,7 @@ class ViewsTest {
     private static Views.GroupState shown(
             GroupState state, Standing standing, List<MirrorState> mirrors, List<String> heard) {
         return GroupViews.view(
-                        new GroupViews.Known(state, standing, mirrors, heard, List.of(), Optional.empty(), ""),
+                        MakeFacts.known(state, standing, mirrors, heard, List.of(), Optional.empty(), ""),
                         state.claim().appliance())
                 .state();
     }
@@ -338,11 +339,10 @@ class ViewsTest {
     }
 
     private static Views.GroupState operating(Optional<SagaState> saga, String waiting) {
-        GroupState state =
-                serving(claim(2, "b")).apply(new GroupEvent.OperationOpened(4, "files-2", Optional.empty(), NOON));
+        GroupState state = serving(claim(2, "b"))
+                .apply(new GroupEvent.OperationOpened(4, "files-2", Optional.empty(), NOON, false));
         return GroupViews.view(
-                        new GroupViews.Known(state, Standing.STANDS_BY, List.of(), List.of(), List.of(), saga, waiting),
-                        "b")
+                        MakeFacts.known(state, Standing.STANDS_BY, List.of(), List.of(), List.of(), saga, waiting), "b")
                 .state();
     }
 }

@@ -24,6 +24,7 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Resource;
+import sfo.testing.Make;
 
 /** Members and witnesses are the voters. During a change, both the old and the new voters need a majority. */
 @Timeout(20)
@@ -35,7 +36,8 @@ class VotersTest {
                 "a",
                 List.of("a", "b"),
                 witnesses.isEmpty() ? List.of() : List.of(witnesses.split(" ", -1)),
-                lease == 0 ? Optional.empty() : Optional.of(new Lease(lease)));
+                lease == 0 ? Optional.empty() : Optional.of(new Lease(lease)),
+                Optional.empty());
     }
 
     /** Members a and b with these witnesses. For a pending change, pass {@code "OLD > NEW"}. */
@@ -77,7 +79,7 @@ class VotersTest {
 
     private static Beat hears(String from, long mark) {
         Map<String, String> heard = Map.of("a", "run:" + mark);
-        return new Beat(from, "files", "boot", 3, A1, false, true, List.of(), List.of(), "m", heard, false);
+        return Make.beat(from, "files", "boot", 3, A1, false, true, List.of(), List.of(), "m", heard, false);
     }
 
     @Test
@@ -115,7 +117,7 @@ class VotersTest {
     }
 
     private static Requests.TermsChange change(List<String> more, List<String> fewer) {
-        return new Requests.TermsChange("files", Optional.empty(), more, fewer);
+        return new Requests.TermsChange("files", Optional.empty(), more, fewer, Optional.empty(), Optional.empty());
     }
 
     @Test
@@ -143,7 +145,7 @@ class VotersTest {
                 : List.of(new Views.NicView("eth0", "02:00:00:00:00:01", true, List.of(), "has addresses"));
         Views.PluginView lease = new Views.PluginView(
                 Resource.IsolationLease.class.getSimpleName(), "network", "", false, List.of("nft"));
-        return new Views.SurveyView(appliance, nics, witness ? List.of() : List.of(lease), witness, List.of(peers));
+        return Make.surveyView(appliance, nics, witness ? List.of() : List.of(lease), witness, List.of(peers));
     }
 
     @Test

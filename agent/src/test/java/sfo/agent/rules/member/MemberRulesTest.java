@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.core.Assessment;
@@ -38,6 +39,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
+import sfo.testing.Make;
 
 /** Tests single decisions. The simulation covers whole scenarios. */
 @Timeout(20)
@@ -55,8 +57,7 @@ class MemberRulesTest {
     }
 
     private static GroupMessage.Beat beat(Claim claim) {
-        return new GroupMessage.Beat(
-                "a", "files", "boot-a", 1, claim, true, false, List.of(), List.of(), "mark", Map.of(), false);
+        return Make.beat("a", "files", "boot-a", 1, claim, true, false, List.of(), List.of(), "mark", Map.of(), false);
     }
 
     private static Decision decide(GroupState state, Memory memory, long millis, Input input) {
@@ -196,7 +197,7 @@ class MemberRulesTest {
     void waitsForHomesSplitBrainCopyOnlyWhileItProgresses() {
         Claim mine = Sample.claim(2, "b");
         GroupState serving = heldBy(mine).apply(new GroupEvent.Serving(3, "files-1", "boot", NOON));
-        Requests.Undo request = new Requests.Undo("files", true, false);
+        Requests.Undo request = new Requests.Undo("files", true, false, false);
         OperatorRequest undo = new OperatorRequest.Undo(request, new Requests.Operator(0, "root", ""));
         MirrorState alone = new MirrorState(
                 "files", "tank", Role.PRIMARY, mine, Sync.SOLO, Optional.of(NOON), 0, "", "never mirrored");
@@ -265,10 +266,10 @@ class MemberRulesTest {
     @Test
     void restartsOnlyBrokenGroupOnResume() {
         GroupState serving = heldBy(MINE)
-                .apply(new GroupEvent.OperationOpened(3, "files-2", Optional.empty(), NOON))
+                .apply(new GroupEvent.OperationOpened(3, "files-2", Optional.empty(), NOON, false))
                 .apply(new GroupEvent.OperationEnded(4, "files-2", "DONE", NOON))
                 .apply(new GroupEvent.Serving(5, "files-2", "boot", NOON));
-        OperatorRequest resume = new OperatorRequest.Resume(new Requests.Operator(0, "root", ""));
+        OperatorRequest resume = MakeFacts.resume(new Requests.Operator(0, "root", ""));
         Decision well = decide(serving, Memory.fresh(0), 0, new Input.Request("w", resume));
         assertThat(answer(well).exit()).isEqualTo(ExitCode.REFUSED);
 
@@ -297,11 +298,11 @@ class MemberRulesTest {
     @Test
     void needsNoConfigBackupShortlyAfterHandover() {
         GroupState serving = heldBy(MINE)
-                .apply(new GroupEvent.OperationOpened(3, "files-2", Optional.empty(), NOON))
+                .apply(new GroupEvent.OperationOpened(3, "files-2", Optional.empty(), NOON, false))
                 .apply(new GroupEvent.Serving(4, "files-2", "boot", NOON));
         Claim theirs = Sample.claim(3, "a");
         SagaState handedOver = begun("files-2", SagaEvent.Kind.FAILOVER, "a")
-                .apply(new SagaEvent.UndoRequested(2, "a", "root", "", NOON))
+                .apply(Make.undoRequested(2, "a", "root", "", NOON))
                 .apply(new SagaEvent.TurnedBack(3, "undo", NOON))
                 .apply(new SagaEvent.Permitted(4, theirs, List.of(), 5_000, NOON))
                 .apply(new SagaEvent.HandOverEnded(5, true, "", NOON))
@@ -351,7 +352,7 @@ class MemberRulesTest {
     private static Input home(Claim claim, int copied) {
         MirrorState alone = new MirrorState(
                 "files", "tank", Role.IDLE, A1, Sync.SOLO, Optional.of(NOON), 0, "", copied + " of 900 MiB");
-        return new Input.Received(new GroupMessage.Beat(
+        return new Input.Received(Make.beat(
                 "a", "files", "boot-a", 1, claim, false, true, List.of(alone), List.of(), "mark", Map.of(), false));
     }
 
@@ -380,14 +381,13 @@ class MemberRulesTest {
         assertThat(knows.abstains()).isTrue();
 
         Claim next = Sample.claim(3, "a");
-        Decision asked =
-                decide(knows, again.memory(), 20, new Input.Received(new GroupMessage.Propose("a", "files", next)));
+        Decision asked = decide(knows, again.memory(), 20, new Input.Received(Make.propose("a", "files", next)));
         assertThat(asked.events()).isEmpty();
         assertThat(asked.effects())
                 .filteredOn(MemberEffect.Send.class::isInstance)
                 .containsExactly(new MemberEffect.Send("a", Voting.refusal(Vote.ABSTAINING, "b", next, Claim.NONE)));
 
-        GroupMessage fresh = new GroupMessage.Beat(
+        GroupMessage fresh = Make.beat(
                 "a",
                 "files",
                 "boot-a",
@@ -406,8 +406,8 @@ class MemberRulesTest {
 
     @Test
     void abstainsOncePerJournalRepair() {
-        Member repaired =
-                new Member("files", "b", "boot", Optional.of(NOON), "run:", (group, volume) -> "/srv/" + volume);
+        Member repaired = new Member(
+                "files", "b", "boot", Optional.of(NOON), "run:", (group, volume) -> "/srv/" + volume, Map.of());
         Decision started = MemberRules.on(repaired, heldBy(A1), Memory.fresh(0), at(0), new Input.JournalRead());
         GroupState abstains = after(heldBy(A1), started);
         assertThat(abstains.abstains()).isTrue();
@@ -424,10 +424,10 @@ class MemberRulesTest {
     @Test
     void leavesOperationMissingFromRepairedJournalToOperator() {
         GroupState claimed = heldBy(Sample.claim(2, "b"));
-        GroupState open =
-                claimed.apply(new GroupEvent.OperationOpened(claimed.ordinal() + 1, "files-2", Optional.of("a"), NOON));
-        Member repaired =
-                new Member("files", "b", "boot", Optional.of(NOON), "run:", (group, volume) -> "/srv/" + volume);
+        GroupState open = claimed.apply(
+                new GroupEvent.OperationOpened(claimed.ordinal() + 1, "files-2", Optional.of("a"), NOON, false));
+        Member repaired = new Member(
+                "files", "b", "boot", Optional.of(NOON), "run:", (group, volume) -> "/srv/" + volume, Map.of());
         Input never = new Input.SagaNeverOpened("files-2");
         assertThat(after(open, decide(open, Memory.fresh(0), 0, never)).openOperation())
                 .isEmpty();
@@ -456,8 +456,8 @@ class MemberRulesTest {
 
     @Test
     void ignoresOwnHeartbeat() {
-        GroupMessage.Beat own = new GroupMessage.Beat(
-                "b", "files", "boot", 1, A2, true, false, List.of(), List.of(), "mark", Map.of(), false);
+        GroupMessage.Beat own =
+                Make.beat("b", "files", "boot", 1, A2, true, false, List.of(), List.of(), "mark", Map.of(), false);
         Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Received(own));
         assertThat(decision.events()).isEmpty();
         assertThat(decision.effects()).isEmpty();

@@ -65,7 +65,7 @@ public final class OneMember {
     private int moments;
 
     public OneMember(String self) {
-        me = new Member("files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
+        me = new Member("files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume, Map.of());
     }
 
     /** An agent's memory at time 0, except that it takes proofs at once, as if it had started a minute earlier. */
@@ -100,7 +100,7 @@ public final class OneMember {
     public static OneMember serving(String self, GroupDefinition group, Claim claim) {
         String saga = "files-" + claim.generation();
         return of(self, group, claim)
-                .stored(n -> new GroupEvent.OperationOpened(n, saga, Optional.empty(), Sample.NOON))
+                .stored(n -> new GroupEvent.OperationOpened(n, saga, Optional.empty(), Sample.NOON, false))
                 .stored(n -> new GroupEvent.Serving(n, saga, "boot", Sample.NOON))
                 .stored(n -> new GroupEvent.OperationEnded(n, saga, "DONE", Sample.NOON));
     }
@@ -116,12 +116,12 @@ public final class OneMember {
     }
 
     public OneMember booted(String boot) {
-        me = new Member(me.group(), me.self(), boot, me.repaired(), me.incarnation(), me.mounts());
+        me = new Member(me.group(), me.self(), boot, me.repaired(), me.incarnation(), me.mounts(), Map.of());
         return this;
     }
 
     public OneMember repaired(Instant at) {
-        me = new Member(me.group(), me.self(), me.boot(), Optional.of(at), me.incarnation(), me.mounts());
+        me = new Member(me.group(), me.self(), me.boot(), Optional.of(at), me.incarnation(), me.mounts(), Map.of());
         return this;
     }
 
@@ -314,7 +314,7 @@ public final class OneMember {
     }
 
     public String waitsFor() {
-        Moment now = new Moment(wall(), millis * 1_000_000, "id", Map.of(), true);
+        Moment now = new Moment(wall(), millis * 1_000_000, "id", Map.of(), true, Stopping.NOTHING);
         return MemberStatus.known(me, state, memory, now, Optional.empty()).waiting();
     }
 
@@ -378,12 +378,21 @@ public final class OneMember {
                 "mark-of-" + beat.from(),
                 Map.of(me.self(), me.incarnation() + millis * 1_000_000),
                 beat.abstains(),
-                beat.leased());
+                beat.leased(),
+                "",
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                false,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** The resources that the status reports as broken. */
     public List<String> brokenResources() {
-        Moment now = new Moment(wall(), millis * 1_000_000, "id", Map.of(), true);
+        Moment now = new Moment(wall(), millis * 1_000_000, "id", Map.of(), true, Stopping.NOTHING);
         return MemberStatus.known(me, state, memory, now, Optional.empty()).broken();
     }
 }

@@ -5,6 +5,7 @@ import static sfo.agent.rules.member.Voting.A1;
 import static sfo.agent.rules.member.Voting.B2;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -79,13 +80,13 @@ class OrderlyStopTest {
 
     private void restartAgent() {
         a.stopping = Stopping.NOTHING;
-        a.me = new Member("files", "a", a.me.boot(), Optional.empty(), "next:", a.me.mounts());
+        a.me = new Member("files", "a", a.me.boot(), Optional.empty(), "next:", a.me.mounts(), Map.of());
         a.restarted();
     }
 
     private boolean witnessVotesAt(long millis) {
         String mark = w.at(millis).tick().beat("b").mark();
-        w.hears(new GroupMessage.Propose("b", "files", B2, GROUP.version(), mark));
+        w.hears(new GroupMessage.Propose("b", "files", B2, GROUP.version(), mark, Optional.empty()));
         return w.state.claim().equals(B2);
     }
 

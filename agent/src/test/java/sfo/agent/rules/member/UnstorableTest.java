@@ -13,8 +13,10 @@ import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.peer.GroupMessage;
+import sfo.testing.Make;
 
 /** When the journal's disk is full, optional events are skipped and heartbeats continue. */
 @Timeout(20)
@@ -26,12 +28,13 @@ class UnstorableTest {
     private static final Member B = Voting.member("b");
 
     private static Decision on(GroupState state, Memory memory, long millis, boolean storable, Input input) {
-        Moment now = new Moment(NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of(), storable);
+        Moment now = new Moment(
+                NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of(), storable, Stopping.NOTHING);
         return MemberRules.on(B, state, memory, now, input);
     }
 
     private static Input beat() {
-        return new Input.Received(new GroupMessage.Beat(
+        return new Input.Received(Make.beat(
                 "a", "files", "boot-a", 3, HELD.claim(), true, false, List.of(), List.of(), "mark", Map.of(), false));
     }
 

@@ -12,6 +12,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.member.election.Vote;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -40,7 +41,11 @@ public final class Voting {
 
     public static Terms terms(List<String> witnesses, int lease) {
         return new Terms(
-                NONE.home(), NONE.members(), witnesses, lease == 0 ? Optional.empty() : Optional.of(new Lease(lease)));
+                NONE.home(),
+                NONE.members(),
+                witnesses,
+                lease == 0 ? Optional.empty() : Optional.of(new Lease(lease)),
+                Optional.empty());
     }
 
     public static GroupDefinition group(Terms terms) {
@@ -48,11 +53,13 @@ public final class Voting {
     }
 
     public static Member member(String self) {
-        return new Member("files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
+        return new Member(
+                "files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume, Map.of());
     }
 
     public static Moment at(long millis) {
-        return new Moment(NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of());
+        return new Moment(
+                NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of(), true, Stopping.NOTHING);
     }
 
     /** Appliance a owns the claim and is known to be bound by the lease, if there is one. */
@@ -86,7 +93,16 @@ public final class Voting {
                 "m",
                 heard,
                 false,
-                serves));
+                serves,
+                "",
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                false,
+                Optional.empty(),
+                Optional.empty()));
     }
 
     public static OperatorRequest failover() {

@@ -25,6 +25,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
+import sfo.testing.Make;
 
 class CopyRulesTest {
     private static final Lun LUN = new Lun(1, "docs", "luns/vm-1", 16 << 20, "12345678");
@@ -48,7 +49,7 @@ class CopyRulesTest {
     }
 
     private static AutoService sync(String volume, String path, String to) {
-        return new AutoService(
+        return Make.autoService(
                 "copy",
                 AutoService.Kind.SYNC,
                 volume,

@@ -18,6 +18,7 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
+import sfo.testing.Make;
 
 class PrerequisitesTest {
     private static final GroupDefinition SMB_ON_EXT4 = Sample.group()
@@ -116,7 +117,7 @@ class PrerequisitesTest {
 
     @Test
     void anOlderMemberThatWouldRefuseTheFailoverMustBeUpgraded() {
-        SurveyView older = new SurveyView("b", List.of(), List.of(NO_GANESHA));
+        SurveyView older = Make.surveyView("b", List.of(), List.of(NO_GANESHA));
         assertThat(Prerequisites.toJoin(SMB_ON_EXT4, older))
                 .extracting(Reason::code)
                 .containsExactly("UPGRADE-NEEDED");
@@ -138,7 +139,7 @@ class PrerequisitesTest {
                         List.of(),
                         9,
                         Map.of("follow symlinks", "no"))));
-        SurveyView older = new SurveyView("b", List.of(), List.of());
+        SurveyView older = Make.surveyView("b", List.of(), List.of());
         SurveyView current =
                 new SurveyView("a", List.of(), List.of(), false, List.of(), List.of(), Feature.supported());
         assertThat(Prerequisites.toChange(Sample.group(), after, List.of(current, older)))

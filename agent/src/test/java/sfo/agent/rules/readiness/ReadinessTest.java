@@ -29,6 +29,7 @@ import sfo.protocol.model.Terms;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.testing.Make;
 
 /** Tests the refusals that follow from liveness reports, replica states and undo checks. */
 class ReadinessTest {
@@ -449,7 +450,7 @@ class ReadinessTest {
     }
 
     private static Beat with(MirrorState... mirrors) {
-        return new Beat(
+        return Make.beat(
                 "a", "files", "boot", 3, claim(2, "b"), false, true, List.of(mirrors), List.of(), "", Map.of(), false);
     }
 

@@ -27,6 +27,7 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
+import sfo.testing.Make;
 
 /** Checks that each reason names the failure, its evidence and the next command. */
 class ReasonsTest {
@@ -267,7 +268,7 @@ class ReasonsTest {
     }
 
     private static Beat said(boolean serving, boolean standingBy, MirrorState... mirrors) {
-        return new Beat(
+        return Make.beat(
                 "a",
                 "files",
                 "boot",

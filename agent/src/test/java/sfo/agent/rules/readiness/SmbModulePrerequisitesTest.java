@@ -15,6 +15,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
+import sfo.testing.Make;
 
 class SmbModulePrerequisitesTest {
     private static final List<String> LACKS = List.of("Samba's VFS modules: apt-get install samba-vfs-modules");
@@ -42,7 +43,7 @@ class SmbModulePrerequisitesTest {
                 .withVolumes(List.of(Sample.on(fileSystem, Sample.volume("tank"))))
                 .withShares(List.of(new Share(
                         "docs", Share.Protocol.SMB, "tank", "", false, false, List.of(), 1, Map.of(key, value))))
-                .withServices(List.of(new AutoService(
+                .withServices(List.of(Make.autoService(
                         "nightly",
                         AutoService.Kind.SNAP,
                         "tank",

@@ -24,6 +24,7 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 /**
  * Runs a random plan with random failures, crashes, undos and releases, and checks the invariants after every action.
@@ -139,7 +140,7 @@ final class SagaDriver {
     private void turnBack(boolean undo) {
         if (undo) {
             troubles.add("undo");
-            store(new SagaEvent.UndoRequested(next(), "a", "root", "", NOON));
+            store(Make.undoRequested(next(), "a", "root", "", NOON));
         } else {
             troubles.add("release");
         }
@@ -180,10 +181,10 @@ final class SagaDriver {
             if (random.nextDouble() < failingInverses) {
                 troubles.add("inverse failed");
                 int attempt = state.attempts().getOrDefault(step, 0) + 1;
-                store(new SagaEvent.InverseFailed(next(), step, "busy", attempt, NOON));
+                store(new SagaEvent.InverseFailed(next(), step, "busy", attempt, NOON, List.of()));
             } else {
                 onHost.remove(step);
-                store(new SagaEvent.StepUndone(next(), step, 1, NOON));
+                store(new SagaEvent.StepUndone(next(), step, 1, NOON, List.of()));
             }
         } else if (!inverse && state.marks().get(step) == Mark.INTENDED) {
             if (random.nextDouble() < failing) {

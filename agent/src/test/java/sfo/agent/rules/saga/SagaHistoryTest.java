@@ -47,12 +47,12 @@ class SagaHistoryTest {
     }
 
     private void beginMove() {
-        then(n -> new SagaEvent.UndoRequested(n, "a", "eve", "new kernel", NEXT_DAY, true));
+        then(n -> new SagaEvent.UndoRequested(n, "a", "eve", "new kernel", NEXT_DAY, true, false));
         then(n -> new SagaEvent.TurnedBack(n, "move", NEXT_DAY));
     }
 
     private void handOver(boolean opened, String why) {
-        then(n -> new SagaEvent.StepUndone(n, "one", 7, NEXT_DAY));
+        then(n -> new SagaEvent.StepUndone(n, "one", 7, NEXT_DAY, List.of()));
         then(n -> new SagaEvent.Permitted(n, OFFERED, List.of(), 1000, NEXT_DAY));
         then(n -> new SagaEvent.HandOverEnded(n, opened, why, NEXT_DAY));
         end(Outcome.UNDONE, NEXT_DAY.plusSeconds(3));
@@ -124,7 +124,7 @@ class SagaHistoryTest {
     void aRollbackKeepsTheFailedStepVisible() {
         then(n -> new SagaEvent.StepFailed(n, "one", "smbd ended", 5, NOON));
         then(n -> new SagaEvent.TurnedBack(n, "one: smbd ended", NOON));
-        then(n -> new SagaEvent.StepUndone(n, "one", 7, NOON));
+        then(n -> new SagaEvent.StepUndone(n, "one", 7, NOON, List.of()));
         end(Outcome.UNDONE, NOON.plusSeconds(5));
 
         assertThat(rows()).extracting(SagaView::state).containsExactly("UNDONE");

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.saga.SagaState.Mark;
@@ -25,6 +26,7 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 /** Tests I2 and I3: the events and effects for each input, and their order. */
 @Timeout(20)
@@ -61,7 +63,7 @@ class SagaInputsTest {
     }
 
     private static SagaState undoing(SagaState state) {
-        return turned(state.apply(new SagaEvent.UndoRequested(state.ordinal() + 1, "a", "root", "", NOON)));
+        return turned(state.apply(Make.undoRequested(state.ordinal() + 1, "a", "root", "", NOON)));
     }
 
     private static void nothing(SagaDecision decision) {
@@ -157,7 +159,7 @@ class SagaInputsTest {
         SagaDecision last = on(state, new SagaInput.Reverted("one", "busy", 3));
         assertThat(last.events())
                 .containsExactly(
-                        new SagaEvent.InverseFailed(last.state().ordinal() - 1, "one", "busy", 3, NOW),
+                        new SagaEvent.InverseFailed(last.state().ordinal() - 1, "one", "busy", 3, NOW, List.of()),
                         new SagaEvent.Ended(
                                 last.state().ordinal(),
                                 Outcome.NEEDS_ATTENTION,
@@ -173,7 +175,7 @@ class SagaInputsTest {
         long ordinal = last.state().ordinal();
         assertThat(last.events())
                 .containsExactly(
-                        new SagaEvent.InverseFailed(ordinal - 2, "one", "busy", 3, NOW),
+                        new SagaEvent.InverseFailed(ordinal - 2, "one", "busy", 3, NOW, List.of()),
                         new SagaEvent.UndoGivenUp(
                                 ordinal - 1, "failed to stop resources: network namespace one: busy", NOW),
                         new SagaEvent.StepIntended(ordinal, "one", Facts.NOTHING, NOW));
@@ -211,7 +213,7 @@ class SagaInputsTest {
         SagaDecision over = on(reverting, new SagaInput.Reverted("one", "", 3));
         assertThat(over.events())
                 .containsExactly(
-                        new SagaEvent.StepUndone(reverting.ordinal() + 1, "one", 3, NOW),
+                        new SagaEvent.StepUndone(reverting.ordinal() + 1, "one", 3, NOW, List.of()),
                         new SagaEvent.Ended(reverting.ordinal() + 2, Outcome.UNDONE, List.of(), NOW));
         assertThat(over.state().millis()).containsEntry("one", 3L);
     }
@@ -219,17 +221,17 @@ class SagaInputsTest {
     @Test
     void undoRecordsOperatorAndRevertsInReverseOrder() {
         SagaState served = done(Kind.FAILOVER, ONE, TWO);
-        SagaDecision undo = on(served, new SagaInput.Undo("a", "root", "it is back"));
+        SagaDecision undo = on(served, MakeFacts.undo("a", "root", "it is back"));
         long n = served.ordinal();
         assertThat(undo.events())
                 .containsExactly(
-                        new SagaEvent.UndoRequested(n + 1, "a", "root", "it is back", NOW),
+                        Make.undoRequested(n + 1, "a", "root", "it is back", NOW),
                         new SagaEvent.TurnedBack(n + 2, "undo", NOW),
                         new SagaEvent.InverseIntended(n + 3, "two", NOW));
         assertThat(undo.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Revert(TWO, 0));
         assertThat(undo.state().ended()).as("it is under way again").isEmpty();
-        nothing(on(undo.state(), new SagaInput.Undo("a", "root", "again")));
-        nothing(on(SagaState.EMPTY, new SagaInput.Undo("a", "root", "")));
+        nothing(on(undo.state(), MakeFacts.undo("a", "root", "again")));
+        nothing(on(SagaState.EMPTY, MakeFacts.undo("a", "root", "")));
 
         SagaDecision one = on(undo.state(), new SagaInput.Reverted("two", "", 1));
         assertThat(one.effects()).contains(new SagaEffect.Revert(ONE, 0));
@@ -263,7 +265,7 @@ class SagaInputsTest {
     private static SagaState released() {
         SagaState state = undoing(done(Kind.FAILOVER, ONE));
         return state.apply(new SagaEvent.InverseIntended(state.ordinal() + 1, "one", NOON))
-                .apply(new SagaEvent.StepUndone(state.ordinal() + 2, "one", 1, NOON));
+                .apply(new SagaEvent.StepUndone(state.ordinal() + 2, "one", 1, NOON, List.of()));
     }
 
     @Test
@@ -522,7 +524,7 @@ class SagaInputsTest {
     void revertedStepsAndChecksAreNotOpenItemsAfterAJournalRepair() {
         SagaState state = turned(done(Kind.FAILOVER, ONE, TWO));
         state = state.apply(new SagaEvent.InverseIntended(state.ordinal() + 1, "two", NOON))
-                .apply(new SagaEvent.StepUndone(state.ordinal() + 2, "two", 1, NOON));
+                .apply(new SagaEvent.StepUndone(state.ordinal() + 2, "two", 1, NOON, List.of()));
         SagaDecision repaired =
                 on(state, new SagaInput.JournalRead(false, true, Optional.of(NOON.plusSeconds(60)), Optional.empty()));
         assertThat(repaired.state().ended().orElseThrow().openItems())
@@ -546,7 +548,7 @@ class SagaInputsTest {
         assertThat(failed.millis()).containsEntry("one", 9L);
         SagaState undoing = failed.apply(new SagaEvent.InverseIntended(6, "one", NOON));
         assertThat(undoing.notes()).containsEntry("one", "no carrier");
-        SagaState undone = undoing.apply(new SagaEvent.StepUndone(7, "one", 2, NOON));
+        SagaState undone = undoing.apply(new SagaEvent.StepUndone(7, "one", 2, NOON, List.of()));
         assertThat(undone.notes()).containsEntry("one", "no carrier");
         assertThat(undone.mark(ONE)).isEqualTo(Mark.UNDONE);
         assertThat(undone.attempts()).containsEntry("one", 0);
@@ -585,7 +587,7 @@ class SagaInputsTest {
         SagaState state = released()
                 .apply(new SagaEvent.Permitted(released().ordinal() + 1, claim(3, "a"), List.of(), 1, NOON))
                 .apply(new SagaEvent.HandOverEnded(released().ordinal() + 2, false, "", NOON));
-        SagaState again = state.apply(new SagaEvent.UndoRequested(state.ordinal() + 1, "c", "root", "", NOON));
+        SagaState again = state.apply(Make.undoRequested(state.ordinal() + 1, "c", "root", "", NOON));
         assertThat(again.permitted()).isEmpty();
         assertThat(again.handOver()).isEmpty();
         assertThat(again.undo().orElseThrow().to()).isEqualTo("c");

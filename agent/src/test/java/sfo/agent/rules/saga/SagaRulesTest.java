@@ -22,6 +22,7 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 public class SagaRulesTest {
     private static LongStream seeds() {
@@ -133,7 +134,7 @@ public class SagaRulesTest {
         for (int attempt = 1; attempt <= SagaRules.MAX_ATTEMPTS; attempt++) {
             assertThat(SagaRules.next(state, true, false)).hasSize(1).allMatch(a -> a instanceof Act.Undo);
             state = state.apply(new SagaEvent.InverseIntended(state.ordinal() + 1, "above", NOON))
-                    .apply(new SagaEvent.InverseFailed(state.ordinal() + 2, "above", "busy", attempt, NOON));
+                    .apply(new SagaEvent.InverseFailed(state.ordinal() + 2, "above", "busy", attempt, NOON, List.of()));
         }
         assertThat(SagaRules.next(state, true, false))
                 .containsExactly(new Act.End(
@@ -158,14 +159,14 @@ public class SagaRulesTest {
             state = state.apply(new SagaEvent.StepIntended(state.ordinal() + 1, step.id(), Facts.NOTHING, NOON))
                     .apply(new SagaEvent.StepDone(state.ordinal() + 2, step.id(), 1, NOON));
         }
-        state = state.apply(new SagaEvent.UndoRequested(state.ordinal() + 1, "a", "root", "", NOON))
+        state = state.apply(Make.undoRequested(state.ordinal() + 1, "a", "root", "", NOON))
                 .apply(new SagaEvent.TurnedBack(state.ordinal() + 2, "undo", NOON))
                 .apply(new SagaEvent.InverseIntended(state.ordinal() + 3, "open", NOON))
-                .apply(new SagaEvent.StepUndone(state.ordinal() + 4, "open", 1, NOON));
+                .apply(new SagaEvent.StepUndone(state.ordinal() + 4, "open", 1, NOON, List.of()));
         for (int attempt = 1; attempt <= SagaRules.MAX_ATTEMPTS; attempt++) {
             assertThat(SagaRules.next(state, true, false)).containsExactly(new Act.Undo(mount));
             state = state.apply(new SagaEvent.InverseIntended(state.ordinal() + 1, "mount", NOON))
-                    .apply(new SagaEvent.InverseFailed(state.ordinal() + 2, "mount", "busy", attempt, NOON));
+                    .apply(new SagaEvent.InverseFailed(state.ordinal() + 2, "mount", "busy", attempt, NOON, List.of()));
         }
         String why = "failed to stop resources: network namespace mount: busy";
         assertThat(SagaRules.next(state, true, false)).containsExactly(new Act.GiveUpUndo(why));

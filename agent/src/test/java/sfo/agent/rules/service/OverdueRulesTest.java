@@ -17,6 +17,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
+import sfo.testing.Make;
 
 class OverdueRulesTest {
     private static final Instant CREATED = Instant.parse("2026-05-04T12:00:00Z");
@@ -30,7 +31,7 @@ class OverdueRulesTest {
     }
 
     private static AutoService sync(String schedule, String zone, String to) {
-        return new AutoService(
+        return Make.autoService(
                 "offsite",
                 AutoService.Kind.SYNC,
                 "tank",

@@ -12,13 +12,14 @@ import sfo.protocol.control.ImageSpace;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
+import sfo.testing.Make;
 
 /** The volume has 1 GiB. Appliance a always has ample space. */
 class SnapshotCostsTest {
     private static final AutoService KEEP_FIVE = snap("nightly", "@daily", 5, 0);
 
     private static AutoService snap(String name, String schedule, int count, int days) {
-        return new AutoService(
+        return Make.autoService(
                 name,
                 AutoService.Kind.SNAP,
                 "tank",

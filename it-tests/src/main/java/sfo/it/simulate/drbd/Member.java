@@ -35,7 +35,7 @@ final class Member implements DrbdExecutor.Host {
                     Volume.LinkLoss.SOLO,
                     10809,
                     Map.of("a", "drbd:tank", "b", "drbd:tank"))
-            .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
+            .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"), false)));
 
     private static final Stamp STAMP = new Stamp(Instant.EPOCH, "boot", "link", Instant.EPOCH);
     private static final MirrorRecord EQUAL = MirrorRecord.fresh("g1", VOLUME).as(Role.IDLE, Sync.CLEAN, Instant.EPOCH);

@@ -90,7 +90,16 @@ class ClientAddressesTest {
     void theImportWarnsOfAClientWithoutAnAddress() {
         UnresolvedClients unresolved = new UnresolvedClients((clients, reverse, previous, limit) -> OLD);
         Import.Found export = new Import.Found(
-                "f", Share.Protocol.NFS, "", "/a", false, false, List.of("build", "@gone", "*"), Map.of(), List.of());
+                "f",
+                Share.Protocol.NFS,
+                "",
+                "/a",
+                false,
+                false,
+                List.of("build", "@gone", "*"),
+                Map.of(),
+                List.of(),
+                List.of());
         assertThat(((Import.Found) unresolved.withWarnings(List.of(export)).get(0)).warnings())
                 .singleElement()
                 .asString()

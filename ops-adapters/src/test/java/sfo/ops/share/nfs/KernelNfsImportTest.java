@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import sfo.ops.OnOwnKernel;
@@ -103,7 +104,9 @@ class KernelNfsImportTest extends Sandbox {
                 shares,
                 Map.of("tank", dir.toString()),
                 dir.resolve(".sfo").toString(),
-                true);
+                true,
+                Optional.empty(),
+                List.of());
     }
 
     private Map<String, String> compare(NfsComparison all, String exports, String... paths) throws Exception {

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -46,7 +47,8 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
     }
 
     private NfsServer server(Share... shares) {
-        return new NfsServer(host.group, List.of(shares), host.mounts(), host.state(), true);
+        return new NfsServer(
+                host.group, List.of(shares), host.mounts(), host.state(), true, Optional.empty(), List.of());
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -90,7 +91,9 @@ final class NfsComparison {
                 shares,
                 Map.of("tank", dir.toString()),
                 dir.resolve(".sfo").toString(),
-                kernel);
+                kernel,
+                Optional.empty(),
+                List.of());
     }
 
     /** Serves the import, and returns its {@link #answers}. */

@@ -50,7 +50,7 @@ class DrbdDiskTest extends Sandbox {
     private final Volume manual = Samples.volume(
             "tank", 32 << 20, Volume.FileSystem.EXT4, Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"));
     private final Volume managed = manual.withManagedDrbd(
-            Optional.of(new ManagedDrbd("1", 100, Map.of("a", path.toString(), "b", "/dev/sdc"))));
+            Optional.of(new ManagedDrbd("1", 100, Map.of("a", path.toString(), "b", "/dev/sdc"), false)));
     private final List<String> words = new ArrayList<>();
     private List<String> getGi = MIRRORED;
     private String status = STATUS;

@@ -133,6 +133,7 @@ class DrbdFailureHandlerTest {
                         Volume.LinkLoss.SOLO,
                         port,
                         Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
-                .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
+                .withManagedDrbd(
+                        Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"), false)));
     }
 }

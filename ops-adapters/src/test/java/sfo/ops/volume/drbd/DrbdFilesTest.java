@@ -24,7 +24,7 @@ import sfo.protocol.peer.MirrorMessage;
 class DrbdFilesTest {
     private static final Volume VOLUME = Samples.volume(
                     "tank", 64 << 20, Volume.FileSystem.EXT4, Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
-            .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
+            .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"), false)));
 
     private static final DrbdFiles.Local PLAIN =
             new DrbdFiles.Local(Optional.empty(), Optional.empty(), false, Optional.empty());
@@ -58,7 +58,7 @@ class DrbdFilesTest {
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
         }
         assertThat(files.stub(VOLUME)).content().doesNotContain(secret.value(), "resource ");
-        assertThat(new MirrorMessage.CreateReplica("a", "g1", VOLUME, Optional.of(secret)).toString())
+        assertThat(new MirrorMessage.CreateReplica("a", "g1", VOLUME, Optional.of(secret), Optional.empty()).toString())
                 .doesNotContain(secret.value());
     }
 

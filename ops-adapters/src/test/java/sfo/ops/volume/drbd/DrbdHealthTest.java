@@ -47,7 +47,8 @@ class DrbdHealthTest {
                         64 << 20,
                         Volume.FileSystem.EXT4,
                         Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
-                .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/zero", "b", "/dev/sdc"))));
+                .withManagedDrbd(
+                        Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/zero", "b", "/dev/sdc"), false)));
         Exec exec = new Exec();
         DrbdVolume side = new DrbdVolume(
                 exec,

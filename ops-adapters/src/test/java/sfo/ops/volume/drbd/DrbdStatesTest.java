@@ -160,7 +160,7 @@ class DrbdStatesTest {
     @Test
     void aFrozenManagedPrimaryIsNotStandalone() {
         Volume managed = VOLUME.withManagedDrbd(
-                Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
+                Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"), false)));
         MirrorRecord record = MirrorRecord.fresh("g1", managed).as(Role.PRIMARY, Sync.REPLICATING, SINCE);
         Optional<DrbdStatus> frozen = DrbdEvents.parse(ALONE.replace(" suspended:no", " suspended:fencing"));
         assertIs(stateOf(record, frozen, false, false), Role.PRIMARY, Sync.BLOCKED);
@@ -245,7 +245,7 @@ class DrbdStatesTest {
     @Test
     void aNewManagedReplicaHasNoInterruptedResync() {
         Volume managed = VOLUME.withManagedDrbd(
-                Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
+                Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"), false)));
         MirrorRecord record = MirrorRecord.fresh("g1", managed).under(new Claim(3, "a", "0123456789"));
         String empty = said("Secondary", "Connecting role:Unknown", "Inconsistent", "Off", "DUnknown", 65496);
         assertThat(stateOf(record, DrbdEvents.parse(empty), false, false).detail())

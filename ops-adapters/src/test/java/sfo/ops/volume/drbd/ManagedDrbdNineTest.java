@@ -45,7 +45,7 @@ class ManagedDrbdNineTest extends Sandbox {
     private final String disk = loopDevice("disk", 40 << 20);
     private final Volume volume = Samples.volume(
                     "tank", 32 << 20, Volume.FileSystem.EXT4, Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
-            .withManagedDrbd(Optional.of(new ManagedDrbd("9", 100, Map.of("a", disk, "b", "/dev/sdc"))));
+            .withManagedDrbd(Optional.of(new ManagedDrbd("9", 100, Map.of("a", disk, "b", "/dev/sdc"), false)));
     private final List<String> commands = new ArrayList<>();
     private String peerAddress = "127.0.0.2";
     private String status = STATUS.formatted("Secondary", "Connecting");

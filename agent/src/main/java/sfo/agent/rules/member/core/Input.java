@@ -113,11 +113,7 @@ public sealed interface Input {
      * @param progress what the probes have written to each served volume
      */
     record HealthChecked(Optional<String> term, List<Fault> faults, Map<String, VolumeProgress> progress)
-            implements Input {
-        public HealthChecked(Optional<String> term, List<Fault> faults) {
-            this(term, faults, Map.of());
-        }
-    }
+            implements Input {}
 
     /** Answers {@link MemberEffect.ReadProgress}; {@code error} says why nothing was found. */
     record ProgressRead(String volume, String subject, Optional<VolumeProgress> found, String error) implements Input {}

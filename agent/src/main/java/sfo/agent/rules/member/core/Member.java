@@ -21,11 +21,6 @@ public record Member(
         String incarnation,
         Mounts mounts,
         Map<String, String> fences) {
-    /** A member without fence devices. */
-    public Member(
-            String group, String self, String boot, Optional<Instant> repaired, String incarnation, Mounts mounts) {
-        this(group, self, boot, repaired, incarnation, mounts, Map.of());
-    }
 
     public Optional<String> fenceAgent(String appliance) {
         return Optional.ofNullable(fences.get(appliance));

@@ -15,13 +15,6 @@ import sfo.agent.rules.readiness.PeerResponse;
  */
 public record Moment(
         Instant wall, long nanos, String id, Map<String, PeerResponse> seen, boolean storable, Stopping stopping) {
-    public Moment(Instant wall, long nanos, String id, Map<String, PeerResponse> seen, boolean storable) {
-        this(wall, nanos, id, seen, storable, Stopping.NOTHING);
-    }
-
-    public Moment(Instant wall, long nanos, String id, Map<String, PeerResponse> seen) {
-        this(wall, nanos, id, seen, true);
-    }
 
     public boolean isShuttingDown() {
         return stopping == Stopping.SYSTEM;

@@ -67,14 +67,6 @@ public sealed interface OperatorRequest {
         public Resume(Operator by, List<String> skip, Optional<String> override, boolean restart) {
             this(by, skip, override, restart, false);
         }
-
-        public Resume(Operator by, List<String> skip, Optional<String> override) {
-            this(by, skip, override, false);
-        }
-
-        public Resume(Operator by) {
-            this(by, List.of(), Optional.empty());
-        }
     }
 
     /**

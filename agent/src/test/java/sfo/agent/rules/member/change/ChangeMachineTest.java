@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.group.GroupRules;
@@ -34,6 +35,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 /**
  * Tests that the active appliance's creation, change or destruction of a group takes effect on all members or on none.
@@ -90,7 +92,7 @@ class ChangeMachineTest {
     @Test
     void discardsDefinitionOfAbandonedCreation() {
         OneMember b = new OneMember("b").hears(definition(FIRST, Claim.NONE));
-        GroupMessage beat = new GroupMessage.Beat(
+        GroupMessage beat = Make.beat(
                 "b",
                 "files",
                 "boot",
@@ -443,11 +445,8 @@ class ChangeMachineTest {
 
     @Test
     void rejectsOtherRequestsForUnknownGroup() {
-        for (OperatorRequest request : List.of(
-                OneMember.failover(),
-                DESTROY,
-                new OperatorRequest.Check(),
-                new OperatorRequest.Resume(OneMember.ROOT))) {
+        for (OperatorRequest request :
+                List.of(OneMember.failover(), DESTROY, new OperatorRequest.Check(), MakeFacts.resume(OneMember.ROOT))) {
             assertThat(new OneMember("b").wants(request).answer())
                     .satisfies(Says.answer(ExitCode.USAGE, "\"files\" does not exist on b"));
         }
@@ -468,7 +467,7 @@ class ChangeMachineTest {
         assertThat(a.orders().get(0).saga()).isEqualTo("files-1");
         assertThat(adjust.plan().steps()).extracting(Step::id).doesNotContain("servers.smb");
         assertThat(a.wants(new OperatorRequest.Undo(
-                                new sfo.protocol.control.Requests.Undo("files", false, false), OneMember.ROOT))
+                                new sfo.protocol.control.Requests.Undo("files", false, false, false), OneMember.ROOT))
                         .answer()
                         .text())
                 .contains("in progress", "files: change", "sfo status files");

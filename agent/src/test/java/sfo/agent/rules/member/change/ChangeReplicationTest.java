@@ -15,6 +15,7 @@ import sfo.agent.rules.member.OneMember;
 import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.GroupDefinition;
@@ -46,7 +47,7 @@ class ChangeReplicationTest {
     }
 
     private List<String> findings() {
-        Moment now = new Moment(a.wall(), 0, "id", Map.of(), true);
+        Moment now = new Moment(a.wall(), 0, "id", Map.of(), true, Stopping.NOTHING);
         return MemberStatus.known(a.me, a.state, a.memory, now, Optional.empty()).notes().stream()
                 .map(Reason::code)
                 .toList();

@@ -32,7 +32,7 @@ class PlacementChangeTest {
     private static final Claim B2 = Sample.claim(2, "b");
     private static final GroupDefinition GROUP = Sample.group();
     private static final OperatorRequest UNDO =
-            new OperatorRequest.Undo(new Requests.Undo("files", false, false), OneMember.ROOT);
+            new OperatorRequest.Undo(new Requests.Undo("files", false, false, false), OneMember.ROOT);
 
     private static OneMember b(GroupDefinition group, Kind kind, String appliance) {
         return OneMember.serving("b", group, B2).wants(MovePreparationTest.planned(kind, appliance, false));
@@ -129,8 +129,17 @@ class PlacementChangeTest {
     void requiresUpgradeOfOlderAgent() {
         List<Views.SurveyView> surveys = List.of(
                 new Views.SurveyView(
-                        "a", List.of(), List.of(), false, List.of(), List.of(), Feature.supported(), List.of()),
-                new Views.SurveyView("b", List.of(), List.of(), false, List.of(), List.of(), List.of(), List.of()));
+                        "a",
+                        List.of(),
+                        List.of(),
+                        false,
+                        List.of(),
+                        List.of(),
+                        Feature.supported(),
+                        List.of(),
+                        List.of()),
+                new Views.SurveyView(
+                        "b", List.of(), List.of(), false, List.of(), List.of(), List.of(), List.of(), List.of()));
         assertThat(MoveRules.outdated(surveys))
                 .singleElement()
                 .satisfies(Says.reason("UPGRADE-NEEDED", Weight.BLOCKS, "agent on b"));

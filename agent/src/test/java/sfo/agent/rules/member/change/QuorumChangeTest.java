@@ -52,6 +52,7 @@ import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
+import sfo.testing.Make;
 
 /** The safe order of steps for changing the lease and witnesses of a served group. */
 @Timeout(20)
@@ -324,7 +325,7 @@ class QuorumChangeTest {
         GroupDefinition before = group(NONE);
         GroupDefinition after = before.towards(NONE.of("a", List.of("a", "c"))).settled();
         OneMember b = OneMember.of("b", after, A1);
-        b.hears(new GroupMessage.Beat(
+        b.hears(Make.beat(
                 "a", "files", "x", before.version(), A1, false, true, List.of(), List.of(), "m", Map.of(), false));
         assertThat(b.effects())
                 .containsExactly(new MemberEffect.Send("a", new GroupMessage.Definition("b", "files", after, A1)));
@@ -477,7 +478,7 @@ class QuorumChangeTest {
     @Test
     void rejectsUnversionedProposalInGroupWithWitness() {
         GroupState state = heldByA(group(witness(0)));
-        Input old = new Input.Received(new GroupMessage.Propose("b", "files", B2, 0, ""));
+        Input old = new Input.Received(new GroupMessage.Propose("b", "files", B2, 0, "", Optional.empty()));
         Decision asked = MemberRules.on(member("w"), state, Memory.fresh(0), at(0), old);
         assertThat(after(state, asked).claim()).isEqualTo(A1);
     }
@@ -500,7 +501,7 @@ class QuorumChangeTest {
     }
 
     private static Input asks(long version) {
-        return new Input.Received(new GroupMessage.Propose("b", "files", B2, version, "run:0"));
+        return new Input.Received(new GroupMessage.Propose("b", "files", B2, version, "run:0", Optional.empty()));
     }
 
     @Test

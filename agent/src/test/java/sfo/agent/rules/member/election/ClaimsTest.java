@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.group.GroupRules;
@@ -45,6 +46,7 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Facts;
+import sfo.testing.Make;
 
 /** Invariant I1 under competing claims: ties, rollbacks, lost journals, minorities and concurrent failovers. */
 @Timeout(60)
@@ -185,7 +187,7 @@ class ClaimsTest {
     void keepsNewerClaimOfAnotherMemberOnRollback() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1)
                 .stored(n -> new GroupEvent.ClaimKnown(n, B2, "", Sample.NOON))
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), Sample.NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), Sample.NOON, false));
         Claim c3 = claim(3, "c");
         b.hears(Sample.serving("c", c3));
         assertThat(b.told("files-2")).as("the rollback starts immediately").hasSize(1);
@@ -199,7 +201,7 @@ class ClaimsTest {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         OneMember b = OneMember.of("b", five, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         Claim mine = b.voting();
-        b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.hears(Make.acknowledge("c", "files", mine, mine));
         b.hears(b.fresh(Sample.standingBy("c", mine)));
         assertThat(b.state.claim())
                 .as("the vote is counted, but the claim is not stored yet")
@@ -264,7 +266,7 @@ class ClaimsTest {
         b.hears(b.fresh(Sample.standingBy("c", first)));
         assertThat(b.state.claim().isGivenBack()).isTrue();
         for (String voter : List.of("d", "e")) {
-            b.hears(new GroupMessage.Acknowledge(voter, "files", second, second));
+            b.hears(Make.acknowledge(voter, "files", second, second));
         }
         assertThat(b.answer().exit()).isEqualTo(ExitCode.BUSY);
         assertThat(b.state.claim().appliance()).isEqualTo("a");
@@ -316,7 +318,7 @@ class ClaimsTest {
         b.hears(b.standsBy("c"));
         assertThat(b.state.abstains()).isFalse();
         assertThat(b.events()).contains(new GroupEvent.CaughtUp(b.state.ordinal(), "heard from a, c", b.wall()));
-        b.at(4_000).hears(new GroupMessage.Propose("c", "files", claim(2, "c")));
+        b.at(4_000).hears(Make.propose("c", "files", claim(2, "c")));
         assertThat(b.state.claim()).isEqualTo(claim(2, "c"));
     }
 
@@ -324,7 +326,7 @@ class ClaimsTest {
     void ignoresConfirmationFromAbstainingPeer() {
         OneMember a = OneMember.serving("a", Sample.group(), A1).booted("next").at(1_000);
         Beat sure = a.standsBy("b");
-        Beat forgot = new Beat(
+        Beat forgot = Make.beat(
                 sure.from(),
                 sure.group(),
                 sure.boot(),
@@ -394,7 +396,7 @@ class ClaimsTest {
     void answersStaleProposalWithCurrentClaim() {
         OneMember c = OneMember.of("c", Sample.members("a", "b", "c", "d", "e"), B2);
         for (Claim late : List.of(claim(2, "e"), claim(1, "e"))) {
-            c.hears(new GroupMessage.Propose("e", "files", late));
+            c.hears(Make.propose("e", "files", late));
             assertThat(c.events()).isEmpty();
             assertThat(c.sent())
                     .containsExactly(new MemberEffect.Send("e", Voting.refusal(Vote.OUTRANKED, "c", late, B2)));
@@ -406,11 +408,11 @@ class ClaimsTest {
     void withholdsVoteWhileActiveApplianceResponds() {
         OneMember c = OneMember.of("c", Sample.members("a", "b", "c"), A1);
         c.at(1_000).hears(Sample.serving("a", A1));
-        GroupMessage.Propose propose = new GroupMessage.Propose("b", "files", B2);
+        GroupMessage.Propose propose = Make.propose("b", "files", B2);
         assertThat(c.at(3_900).hears(propose).sent())
                 .containsExactly(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", B2, A1)));
         assertThat(c.at(4_000).hears(propose).sent())
-                .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, B2)));
+                .containsExactly(new MemberEffect.Send("b", Make.acknowledge("c", "files", B2, B2)));
     }
 
     @Test
@@ -431,7 +433,7 @@ class ClaimsTest {
                 .proved(OneMember.failover(), "a");
         Claim mine = e.voting();
         Claim higher = claim(3, "b");
-        e.hears(new GroupMessage.Acknowledge("c", "files", mine, higher));
+        e.hears(Make.acknowledge("c", "files", mine, higher));
         assertThat(e.answer().exit()).isEqualTo(ExitCode.BUSY);
         assertThat(e.answer().text()).contains("another claim came first: " + higher.tag());
         assertThat(e.state.claim()).isEqualTo(A1);
@@ -476,7 +478,7 @@ class ClaimsTest {
         assertThat(b.proposed()).containsOnlyKeys("a", "c");
         assertThat(b.state.openOperation()).isEmpty();
         Claim mine = b.voting();
-        b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(b.state.claim()).isEqualTo(mine);
         assertThat(b.state.definition()).contains(newer);
         assertThat(b.opened().order().plan().from()).isEqualTo("a");
@@ -621,7 +623,7 @@ class ClaimsTest {
         OneMember c = OneMember.of("c", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         Claim mine = c.voting();
         c.hears(Sample.busy("b", B2));
-        c.hears(new GroupMessage.Acknowledge("a", "files", mine, mine));
+        c.hears(Make.acknowledge("a", "files", mine, mine));
         assertThat(c.state.openOperation()).isEmpty();
         assertThat(c.answer().exit()).isEqualTo(ExitCode.BUSY);
         assertThat(c.state.claim()).isEqualTo(B2);
@@ -678,7 +680,7 @@ class ClaimsTest {
 
     private static List<Reason> shown(OneMember member) {
         return GroupViews.view(
-                        new GroupViews.Known(
+                        MakeFacts.known(
                                 member.state,
                                 GroupRules.standing(member.state, member.me.self(), member.me.boot()),
                                 List.of(),
@@ -717,7 +719,7 @@ class ClaimsTest {
             int needed = size / 2 + 1;
             for (int votes = 1; votes < needed; votes++) {
                 assertThat(b.state.openOperation()).as("%d of %d", votes, size).isEmpty();
-                b.hears(new GroupMessage.Acknowledge(voters.get(votes - 1), "files", mine, mine));
+                b.hears(Make.acknowledge(voters.get(votes - 1), "files", mine, mine));
             }
             assertThat(b.state.openOperation()).as("%d of %d", needed, size).isPresent();
         }

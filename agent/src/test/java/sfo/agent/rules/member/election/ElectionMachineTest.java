@@ -2,6 +2,7 @@ package sfo.agent.rules.member.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.member.OneMember;
@@ -20,6 +21,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
+import sfo.testing.Make;
 
 /** Violates each condition for a vote in turn. The voter is b and the candidate c; a was active. */
 class ElectionMachineTest {
@@ -39,7 +41,8 @@ class ElectionMachineTest {
                 context, VoteMemory.EMPTY, liveness, new LocalReplicas(context, ReplicaMemory.fresh(0), liveness));
         return new ElectionMachine(
                         context, ElectionMemory.EMPTY, liveness, lease, new Claims(context, liveness, vote, lease))
-                .vote(new GroupMessage.Propose("c", "files", claim, version, "run:" + markMillis * 1_000_000));
+                .vote(new GroupMessage.Propose(
+                        "c", "files", claim, version, "run:" + markMillis * 1_000_000, Optional.empty()));
     }
 
     private static Vote vote(OneMember voter, Claim claim) {
@@ -97,7 +100,7 @@ class ElectionMachineTest {
 
     @Test
     void logsARepeatedRefusalOnce() {
-        var stale = new GroupMessage.Propose("c", "files", PROPOSED, GROUP.version(), "run:0");
+        var stale = new GroupMessage.Propose("c", "files", PROPOSED, GROUP.version(), "run:0", Optional.empty());
         assertThat(b.hears(stale).effects(MemberEffect.Warn.class))
                 .singleElement()
                 .asString()
@@ -110,7 +113,7 @@ class ElectionMachineTest {
         Claim claim = candidate().voting();
         b.hears(Voting.refusal(Vote.STALE, "w", Sample.claim(2, "b"), claim));
         assertThat(b.state.claim()).isEqualTo(Voting.A1);
-        b.hears(new GroupMessage.Acknowledge("w", "files", claim, claim));
+        b.hears(Make.acknowledge("w", "files", claim, claim));
         assertThat(b.state.claim()).isEqualTo(claim);
     }
 

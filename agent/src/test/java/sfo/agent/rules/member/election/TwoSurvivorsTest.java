@@ -17,7 +17,7 @@ import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Claim;
-import sfo.protocol.peer.GroupMessage;
+import sfo.testing.Make;
 
 /** Five members: a is down, and another member claims the group during b's failover. */
 @Timeout(20)
@@ -37,9 +37,8 @@ class TwoSurvivorsTest {
     void abortsFailoverWhenAnotherMemberClaimsDuringProbe(String override) {
         OperatorRequest.Failover request =
                 OneMember.failover(Optional.of(override).filter(text -> !text.isEmpty()));
-        b.wants(request).at(100).hears(new GroupMessage.Propose("c", "files", C2));
-        assertThat(b.sent())
-                .containsExactly(new MemberEffect.Send("c", new GroupMessage.Acknowledge("b", "files", C2, C2)));
+        b.wants(request).at(100).hears(Make.propose("c", "files", C2));
+        assertThat(b.sent()).containsExactly(new MemberEffect.Send("c", Make.acknowledge("b", "files", C2, C2)));
 
         b.at(500).proved(request, "a");
         assertThat(b.events()).isEmpty();
@@ -52,7 +51,7 @@ class TwoSurvivorsTest {
     void yieldsToHigherProposalDuringVote() {
         asksForVotes();
         assertThat(b.proposed()).hasSize(4);
-        b.at(600).hears(new GroupMessage.Propose("c", "files", C2));
+        b.at(600).hears(Make.propose("c", "files", C2));
         assertThat(b.answer().exit()).isEqualTo(ExitCode.BUSY);
     }
 
@@ -60,7 +59,7 @@ class TwoSurvivorsTest {
     void doesNotYieldToLowerProposalDuringVote() {
         asksForVotes();
         Claim lower = Sample.claim(2, "a");
-        b.at(600).hears(new GroupMessage.Propose("a", "files", lower));
+        b.at(600).hears(Make.propose("a", "files", lower));
         assertThat(b.sent())
                 .containsExactly(new MemberEffect.Send(
                         "a", Voting.refusal(Vote.OWN_CLAIM_HIGHER, "b", lower, Sample.claim(1, "a"))));
@@ -70,7 +69,7 @@ class TwoSurvivorsTest {
     @Test
     void refusesMinorityAfterTimeoutAndShowsRequiredVotes() {
         Claim mine = asksForVotes();
-        b.at(600).hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.at(600).hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(b.events()).isEmpty();
         b.at(8_001).tick();
         assertThat(b.noMajority()).contains("2 of 5", "3 are required");
@@ -82,12 +81,12 @@ class TwoSurvivorsTest {
     void continuesVoteWhenHeartbeatOvertakesAcknowledgement() {
         Claim mine = asksForVotes();
         b.at(600)
-                .hears(new GroupMessage.Beat(
+                .hears(Make.beat(
                         "d", "files", "boot-d", 1, mine, false, true, List.of(), List.of(), "mark", Map.of(), false));
-        b.at(650).hears(new GroupMessage.Acknowledge("d", "files", mine, mine));
+        b.at(650).hears(Make.acknowledge("d", "files", mine, mine));
         assertThat(b.events()).isEmpty();
         assertThat(b.memory.operation()).isPresent();
-        b.at(700).hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.at(700).hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(b.events()).hasAtLeastOneElementOfType(GroupEvent.OperationOpened.class);
     }
 }

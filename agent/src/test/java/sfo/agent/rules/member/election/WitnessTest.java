@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.MemberRules;
@@ -49,6 +50,7 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
+import sfo.testing.Make;
 
 /** A witness votes like a member, but never serves the group. */
 @Timeout(20)
@@ -91,11 +93,10 @@ class WitnessTest {
             assertThat(reason.mend()).contains("--override");
         });
 
-        Decision claimed = on(
-                B, state, asks, 11_000, new Input.Received(new GroupMessage.Acknowledge("w", "files", claim, claim)));
+        Decision claimed = on(B, state, asks, 11_000, new Input.Received(Make.acknowledge("w", "files", claim, claim)));
         assertThat(after(state, claimed).claim()).isEqualTo(claim);
-        Decision stranger = on(
-                B, state, asks, 11_000, new Input.Received(new GroupMessage.Acknowledge("z", "files", claim, claim)));
+        Decision stranger =
+                on(B, state, asks, 11_000, new Input.Received(Make.acknowledge("z", "files", claim, claim)));
         assertThat(stranger.events()).isEmpty();
     }
 
@@ -129,14 +130,15 @@ class WitnessTest {
         GroupState state = heldByA(group(witness(5)));
         Decision heard = first(W, state, 10_000, says("a", A1, VERSION, Map.of()));
         Claim b2 = Voting.B2;
-        Input asked = new Input.Received(new GroupMessage.Propose("b", "files", b2, VERSION, "run:16000000000"));
+        Input asked = new Input.Received(
+                new GroupMessage.Propose("b", "files", b2, VERSION, "run:16000000000", Optional.empty()));
         Decision early = on(W, state, heard, 16_249, asked);
         assertThat(sent(early, "b")).containsExactly(Voting.refusal(Vote.ACTIVE_MAY_SERVE, "w", b2, A1));
         // a stale proposal, for example one queued while this appliance was frozen
         assertThat(on(W, state, early, 21_000, asked).events()).isEmpty();
         Decision late = on(W, state, early, 16_250, asked);
         assertThat(after(state, late).claim()).isEqualTo(b2);
-        assertThat(sent(late, "b")).contains(new GroupMessage.Acknowledge("w", "files", b2, b2));
+        assertThat(sent(late, "b")).contains(Make.acknowledge("w", "files", b2, b2));
     }
 
     @Test
@@ -158,8 +160,8 @@ class WitnessTest {
         UnaryOperator<GroupDefinition> same = d -> d;
         return Stream.of(
                 failover(),
-                new OperatorRequest.Undo(new Requests.Undo("files", false, false), ROOT),
-                new OperatorRequest.Resume(ROOT),
+                new OperatorRequest.Undo(new Requests.Undo("files", false, false, false), ROOT),
+                MakeFacts.resume(ROOT),
                 new OperatorRequest.Change(same, "", ROOT),
                 new OperatorRequest.Destroy(ROOT),
                 new OperatorRequest.Check(),
@@ -253,8 +255,8 @@ class WitnessTest {
 
     /** A proposal from b, which recently received a heartbeat from the witness. */
     private static Input asked(GroupDefinition by, long heardMillis) {
-        return new Input.Received(
-                new GroupMessage.Propose("b", "files", Voting.B2, by.version(), "run:" + heardMillis * 1_000_000));
+        return new Input.Received(new GroupMessage.Propose(
+                "b", "files", Voting.B2, by.version(), "run:" + heardMillis * 1_000_000, Optional.empty()));
     }
 
     @Test

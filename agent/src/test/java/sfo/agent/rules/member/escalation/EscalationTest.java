@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.definition.ManagedDrbdRules;
 import sfo.agent.rules.health.HealthViews;
 import sfo.agent.rules.health.Ladder;
@@ -19,7 +20,7 @@ import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
-import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.ExitCode;
@@ -31,7 +32,6 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.model.Fault.Kind;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
-import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -41,6 +41,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
+import sfo.testing.Make;
 
 /** Members a and b and witness w exchange their real heartbeats, and the health probes on appliance a report faults. */
 class EscalationTest {
@@ -85,7 +86,7 @@ class EscalationTest {
     }
 
     private static void find(OneMember member, Fault... faults) {
-        member.on(new Input.HealthChecked(member.state.servingSaga(), List.of(faults)));
+        member.on(new Input.HealthChecked(member.state.servingSaga(), List.of(faults), Map.of()));
     }
 
     private boolean handsOver() {
@@ -93,7 +94,7 @@ class EscalationTest {
     }
 
     private Health health() {
-        Moment now = new Moment(a.wall(), a.millis * 1_000_000, "id", Map.of(), true);
+        Moment now = new Moment(a.wall(), a.millis * 1_000_000, "id", Map.of(), true, Stopping.NOTHING);
         return Objects.requireNonNull(
                 MemberStatus.health(a.me, a.state, a.memory, now).get("a"));
     }
@@ -146,7 +147,7 @@ class EscalationTest {
                 0,
                 "1",
                 List.of(),
-                List.of(new ManagedDrbd.Survey("10.0.0.1", 1L << 40, List.of(), List.of())));
+                List.of(Make.survey("10.0.0.1", 1L << 40, List.of(), List.of())));
         start(MANUAL.withVolumes(List.of(drbd)).withAutoFailover(Optional.of(AutoFailover.on(NOON))));
         a.on(held(Role.PRIMARY));
         b.on(held(Role.SECONDARY));
@@ -200,8 +201,7 @@ class EscalationTest {
         assertThat(handsOver()).isFalse();
         assertThat(health().command()).isEqualTo("sfo move files --to b");
         assertThat(health().served()).isFalse();
-        assertThat(a.wants(new OperatorRequest.Resume(OneMember.ROOT)).answer().exit())
-                .isEqualTo(ExitCode.REFUSED);
+        assertThat(a.wants(MakeFacts.resume(OneMember.ROOT)).answer().exit()).isEqualTo(ExitCode.REFUSED);
     }
 
     @Test

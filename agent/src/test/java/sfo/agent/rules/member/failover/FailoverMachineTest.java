@@ -46,6 +46,7 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
+import sfo.testing.Make;
 
 /** Checks, progress and refusals of a failover. Nothing is changed before the claim is stored. */
 @Timeout(20)
@@ -306,7 +307,7 @@ class FailoverMachineTest {
     @Test
     void usesLastHeartbeatAndTimeOfDeathInFailover() {
         MirrorState alone = Sample.mirror(Sync.SOLO, Optional.of(NOON));
-        Beat said = new Beat(
+        Beat said = Make.beat(
                 "a",
                 "files",
                 "boot-a",
@@ -601,7 +602,7 @@ class FailoverMachineTest {
         b.hears(Sample.serving("c", c2));
         assertThat(mine.outranks(c2)).isTrue();
         for (String voter : List.of("d", "e")) {
-            b.hears(new GroupMessage.Acknowledge(voter, "files", mine, mine));
+            b.hears(Make.acknowledge(voter, "files", mine, mine));
         }
         assertThat(b.answer().exit()).isEqualTo(ExitCode.BUSY);
         assertThat(b.state.claim()).isEqualTo(c2);
@@ -615,7 +616,7 @@ class FailoverMachineTest {
         b.proved(OneMember.failover(), "a");
         Claim mine = b.voting();
         b.hears(new GroupMessage.Definition("c", "files", three.above(3), A1));
-        b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(b.answer()).satisfies(Says.refusal("definition changed", "sfo group show files"));
         assertThat(b.events())
                 .containsExactly(new GroupEvent.ClaimKnown(
@@ -641,7 +642,7 @@ class FailoverMachineTest {
     @Test
     void reportsBusyWhenAnotherOperationOpensDuringProbe() {
         OneMember b = b().wants(OneMember.failover())
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON, false));
         b.proved(OneMember.failover(), found(Optional.empty()));
         assertThat(b.answer()).isEqualTo(Answers.busy("files", "files-1"));
         assertThat(b.events()).isEmpty();
@@ -653,7 +654,7 @@ class FailoverMachineTest {
         late.proved(OneMember.failover(), "a");
         Claim mine = late.voting();
         late.hears(Sample.standingBy("c", claim(2, "a")));
-        late.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        late.hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(late.state.openOperation()).isEmpty();
         assertThat(late.answer().exit()).isEqualTo(ExitCode.BUSY);
     }
@@ -665,9 +666,9 @@ class FailoverMachineTest {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
         Claim mine = b.voting();
-        b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(b.opened().saga()).isEqualTo("files-2");
-        b.hears(new GroupMessage.Acknowledge("a", "files", mine, mine));
+        b.hears(Make.acknowledge("a", "files", mine, mine));
         assertThat(b.effects()).isEmpty();
         b.at(6_000).tick();
         assertThat(b.proposed()).isEmpty();
@@ -676,15 +677,12 @@ class FailoverMachineTest {
 
     @Test
     void storesClaimBeforeAcknowledgingIt() {
-        OneMember c =
-                OneMember.of("c", Sample.members("a", "b", "c"), A1).hears(new GroupMessage.Propose("b", "files", B2));
+        OneMember c = OneMember.of("c", Sample.members("a", "b", "c"), A1).hears(Make.propose("b", "files", B2));
         assertThat(c.events()).containsExactly(new GroupEvent.ClaimKnown(3, B2, "proposed by b", NOON));
-        assertThat(c.sent())
-                .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, B2)));
-        c.hears(new GroupMessage.Propose("b", "files", B2));
+        assertThat(c.sent()).containsExactly(new MemberEffect.Send("b", Make.acknowledge("c", "files", B2, B2)));
+        c.hears(Make.propose("b", "files", B2));
         assertThat(c.events()).as("a repeated proposal").isEmpty();
-        assertThat(c.sent())
-                .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, B2)));
+        assertThat(c.sent()).containsExactly(new MemberEffect.Send("b", Make.acknowledge("c", "files", B2, B2)));
     }
 
     @Test
@@ -692,8 +690,8 @@ class FailoverMachineTest {
         for (OneMember busy : List.of(
                 OneMember.serving("a", Sample.members("a", "b", "c"), A1),
                 OneMember.of("a", Sample.members("a", "b", "c"), A1)
-                        .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON)))) {
-            busy.hears(new GroupMessage.Propose("b", "files", B2));
+                        .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON, false)))) {
+            busy.hears(Make.propose("b", "files", B2));
             assertThat(busy.events()).isEmpty();
             assertThat(busy.sent())
                     .containsExactly(new MemberEffect.Send("b", Voting.refusal(Vote.SERVING, "a", B2, A1)));
@@ -704,7 +702,7 @@ class FailoverMachineTest {
     void yieldsOnlyToHigherConcurrentProposal() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = OneMember.of("b", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
-        b.hears(new GroupMessage.Propose("c", "files", claim(2, "c")));
+        b.hears(Make.propose("c", "files", claim(2, "c")));
         assertThat(b.answer())
                 .satisfies(Says.answer(
                         ExitCode.BUSY,
@@ -712,7 +710,7 @@ class FailoverMachineTest {
                         "sfo status files"));
         assertThat(b.state.claim()).isEqualTo(claim(2, "c"));
         OneMember c = OneMember.of("c", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
-        c.hears(new GroupMessage.Propose("b", "files", B2));
+        c.hears(Make.propose("b", "files", B2));
         assertThat(c.answered()).isEmpty();
         assertThat(c.state.claim()).isEqualTo(A1);
         assertThat(c.memory.operation()).isPresent();
@@ -722,10 +720,10 @@ class FailoverMachineTest {
     void ignoresUnrequestedVotesAndTimesOut() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember idle = OneMember.of("b", three, A1);
-        idle.hears(new GroupMessage.Acknowledge("c", "files", B2, B2));
+        idle.hears(Make.acknowledge("c", "files", B2, B2));
         assertThat(idle.effects()).isEmpty();
         OneMember b = OneMember.of("b", three, A1).wants(OneMember.failover());
-        b.hears(new GroupMessage.Acknowledge("c", "files", B2, B2));
+        b.hears(Make.acknowledge("c", "files", B2, B2));
         assertThat(b.events()).isEmpty();
         b.proved(OneMember.failover(), "a");
         b.at(7_999).tick();
@@ -739,7 +737,7 @@ class FailoverMachineTest {
         b.at(100).proved(OneMember.failover(), "a");
         Claim mine = b.voting();
         b.seen.put("a", b.wall());
-        b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(b.answer()).satisfies(Says.refusal("a is still responding"));
         assertThat(b.events())
                 .singleElement()
@@ -813,8 +811,8 @@ class FailoverMachineTest {
         OneMember b = leased(four).at(17_000).wants(OneMember.failover());
         b.proved(OneMember.failover(), new Assessment(four, "a", List.of(), Optional.empty()));
         Claim mine = b.voting();
-        b.hears(new GroupMessage.Acknowledge("d", "files", mine, mine));
-        b.hears(new GroupMessage.Acknowledge("c", "files", mine, A1));
+        b.hears(Make.acknowledge("d", "files", mine, mine));
+        b.hears(Make.acknowledge("c", "files", mine, A1));
         b.at(18_000).tick();
         assertThat(b.proposed()).isEqualTo(Map.of("a", mine, "c", mine));
         b.at(17_000 + 5_000 + 6_250 - 1).tick();
@@ -834,7 +832,7 @@ class FailoverMachineTest {
         b.proved(OneMember.failover(), new Assessment(three, "a", List.of(), Optional.empty()));
         Claim mine = b.voting();
         b.at(17_100).seen.put("a", b.wall());
-        b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(b.state.claim().isGivenBack()).isTrue();
         assertThat(b.state.leased()).isEqualTo(b.state.claim());
     }
@@ -843,10 +841,10 @@ class FailoverMachineTest {
     void votesWithoutWaitingForOwnLease() {
         GroupDefinition three = Sample.members("a", "b", "c").withLease(Optional.of(new Lease(5)));
         OneMember a = OneMember.of("a", three, A1).at(1_000);
-        a.hears(new GroupMessage.Propose("b", "files", B2));
+        a.hears(Make.propose("b", "files", B2));
         assertThat(a.state.claim()).isEqualTo(B2);
         OneMember c = OneMember.of("c", three, A1).at(1_000);
-        c.hears(new GroupMessage.Propose("b", "files", B2));
+        c.hears(Make.propose("b", "files", B2));
         assertThat(c.state.claim()).isEqualTo(A1);
     }
 
@@ -871,7 +869,7 @@ class FailoverMachineTest {
         assertThat(b.answered()).isEmpty();
         assertThat(b.at(22_000).tick().answered()).isEmpty();
         Claim mine = b.voting();
-        b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        b.hears(Make.acknowledge("c", "files", mine, mine));
         assertThat(b.state.claim()).isEqualTo(mine);
     }
 }

@@ -57,7 +57,9 @@ class FencingTest {
                         all.contains("override") ? Optional.of("its plug is in my hand") : Optional.empty(),
                         false,
                         all.contains("dry-run"),
-                        all.contains("fence")),
+                        all.contains("fence"),
+                        List.of(),
+                        false),
                 OneMember.ROOT);
     }
 

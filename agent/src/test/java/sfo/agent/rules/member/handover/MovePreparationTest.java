@@ -37,6 +37,7 @@ import sfo.protocol.model.Target;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
+import sfo.testing.Make;
 
 /** A planned move, on the active appliance and on the member that forwards it. */
 @Timeout(20)
@@ -58,7 +59,7 @@ public class MovePreparationTest {
     }
 
     private static Beat standby(String name, Sync sync) {
-        return new Beat(
+        return Make.beat(
                 name,
                 "files",
                 "boot",
@@ -84,7 +85,7 @@ public class MovePreparationTest {
     private static SagaState released() {
         return OneMember.of("a", GROUP, A1)
                 .saga("files-1", SagaEvent.Kind.START, "a")
-                .apply(new SagaEvent.UndoRequested(2, "b", "eve", "kernel update", Sample.NOON, true))
+                .apply(new SagaEvent.UndoRequested(2, "b", "eve", "kernel update", Sample.NOON, true, false))
                 .apply(new SagaEvent.TurnedBack(3, "move", Sample.NOON));
     }
 
@@ -209,7 +210,7 @@ public class MovePreparationTest {
                         "",
                         Optional.empty(),
                         Sample.NOON))
-                .apply(new SagaEvent.UndoRequested(2, "a", "root", "", Sample.NOON))
+                .apply(Make.undoRequested(2, "a", "root", "", Sample.NOON))
                 .plan();
         assertThat(reverted.steps()).hasSize(received.steps().size() - 1);
         assertThat(reverted.step("storage.mirror.tank")).isEmpty();
@@ -309,7 +310,8 @@ public class MovePreparationTest {
     @Test
     void moveAfterAFaultNeedsNoFlag() {
         OneMember a = ready().wants(moveTo("b"));
-        a.on(new Input.HealthChecked(a.state.servingSaga(), List.of(Fault.Kind.LINK.fails("fo0", "no carrier"))))
+        a.on(new Input.HealthChecked(
+                        a.state.servingSaga(), List.of(Fault.Kind.LINK.fails("fo0", "no carrier")), Map.of()))
                 .on(new Input.MountsInspected("w", List.of(ReasonCode.MOUNT_BUSY.blocks("in use by vi", "stop it"))));
         assertThat(a.told("files-1"))
                 .containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, true, true));

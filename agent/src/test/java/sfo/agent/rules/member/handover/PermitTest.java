@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.group.GroupRules;
@@ -37,6 +38,7 @@ import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
+import sfo.testing.Make;
 
 /**
  * Invariant I1 in a handover: the source waits for the outcome, and the receiver brings up the interface only under a
@@ -64,13 +66,13 @@ class PermitTest {
         b.on(new Input.Mirrors(
                 List.of(Sample.mirror(sfo.protocol.model.MirrorState.Sync.REPLICATING, Optional.empty()))));
         b.hears(replicatingSecondary("a", B2));
-        b.wants(new OperatorRequest.Undo(new Requests.Undo("files", false, false), OneMember.ROOT));
-        assertThat(b.told("files-2")).containsExactly(new SagaInput.Undo("a", "root", "typed by hand"));
+        b.wants(new OperatorRequest.Undo(new Requests.Undo("files", false, false, false), OneMember.ROOT));
+        assertThat(b.told("files-2")).containsExactly(MakeFacts.undo("a", "root", "typed by hand"));
         return b;
     }
 
     private static GroupMessage replicatingSecondary(String from, Claim claim) {
-        return new GroupMessage.Beat(
+        return Make.beat(
                 from,
                 "files",
                 "boot-" + from,
@@ -88,7 +90,7 @@ class PermitTest {
     private static SagaState released() {
         return OneMember.of("b", GROUP, B2)
                 .saga("files-2", Kind.FAILOVER, "a")
-                .apply(new SagaEvent.UndoRequested(2, "a", "root", "", NOON))
+                .apply(Make.undoRequested(2, "a", "root", "", NOON))
                 .apply(new SagaEvent.TurnedBack(3, "undo", NOON));
     }
 
@@ -118,7 +120,7 @@ class PermitTest {
     }
 
     private static GroupMessage given() {
-        return new GroupMessage.Permit("b", "files", OFFER, "nonce", GROUP, TARGETS, VALID);
+        return new GroupMessage.Permit("b", "files", OFFER, "nonce", GROUP, TARGETS, VALID, Optional.empty());
     }
 
     private static SagaInput outcome(OneMember b) {
@@ -157,7 +159,7 @@ class PermitTest {
         GroupDefinition bare = Sample.with(GROUP.interfaces(), List.of(), List.of());
         OneMember b = OneMember.serving("b", bare, B2)
                 .hears(Sample.standingBy("a", B2))
-                .wants(new OperatorRequest.Undo(new Requests.Undo("files", false, false), OneMember.ROOT))
+                .wants(new OperatorRequest.Undo(new Requests.Undo("files", false, false, false), OneMember.ROOT))
                 .on(new Input.SagaWantsHandOver("files-2", released()))
                 .on(new Input.TargetsOpened(OFFER, List.of(), ""))
                 .hears(new GroupMessage.AskPermit("a", "files", OFFER, "nonce"));
@@ -312,7 +314,8 @@ class PermitTest {
         assertThat(b.orders()).as("stored once").isEmpty();
         assertThat(b.sent())
                 .containsExactly(new MemberEffect.Send(
-                        "a", new GroupMessage.Permit("b", "files", OFFER, "more", GROUP, TARGETS, VALID)));
+                        "a",
+                        new GroupMessage.Permit("b", "files", OFFER, "more", GROUP, TARGETS, VALID, Optional.empty())));
         assertThat(b.at(32_999).tick().effects(MemberEffect.ProbeReceiver.class))
                 .isEmpty();
         assertThat(b.at(33_000).tick().effects(MemberEffect.ProbeReceiver.class))
@@ -351,12 +354,12 @@ class PermitTest {
 
         b.at(22_000).tick().on(new Input.ReceiverProbed(OFFER, true));
         assertThat(b.answer().exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
-        b.hears(new GroupMessage.Acknowledge("w", "files", back, OFFER));
+        b.hears(Make.acknowledge("w", "files", back, OFFER));
         assertThat(b.told("files-2")).isEmpty();
         // This is not a vote: w knows the claim, but is refusing a different proposal.
         b.hears(Voting.refusal(Vote.STALE, "w", B2, back));
         assertThat(b.told("files-2")).isEmpty();
-        b.hears(new GroupMessage.Acknowledge("w", "files", back, back));
+        b.hears(Make.acknowledge("w", "files", back, back));
         assertThat(outcome(b))
                 .isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
         b.ended("files-2", ended(false));
@@ -413,7 +416,8 @@ class PermitTest {
                 .isEmpty();
         assertThat(b.tick().sent())
                 .containsExactly(new MemberEffect.Send(
-                        "a", new GroupMessage.Permit("b", "files", OFFER, "", GROUP, TARGETS, VALID)));
+                        "a",
+                        new GroupMessage.Permit("b", "files", OFFER, "", GROUP, TARGETS, VALID, Optional.empty())));
         assertThat(b.at(116_999).tick().effects(MemberEffect.ProbeReceiver.class))
                 .isEmpty();
         assertThat(b.at(117_000).tick().effects(MemberEffect.ProbeReceiver.class))
@@ -580,7 +584,7 @@ class PermitTest {
         assertThat(b.orders()).as("b's volumes record a higher claim").isEmpty();
         Claim above = new Claim(4, "b", GroupRules.offerId(B2.tag(), "b"));
         assertThat(b.proposed()).containsExactly(java.util.Map.entry("a", above));
-        b.hears(new GroupMessage.Acknowledge("a", "files", above, above));
+        b.hears(Make.acknowledge("a", "files", above, above));
         b.hears(b.fresh(Sample.standingBy("a", above)));
         assertThat(b.state.claim().appliance()).isEqualTo("b");
         assertThat(b.state.claim().generation()).isGreaterThan(OFFER.generation());
@@ -602,7 +606,7 @@ class PermitTest {
     }
 
     private static GroupMessage.Permit permitFor(String nonce) {
-        return new GroupMessage.Permit("b", "files", OFFER, nonce, GROUP, TARGETS, VALID);
+        return new GroupMessage.Permit("b", "files", OFFER, nonce, GROUP, TARGETS, VALID, Optional.empty());
     }
 
     private static MemberEffect.Send refused(Claim claim, String why) {
@@ -739,7 +743,7 @@ class PermitTest {
         assertThat(foreign.sent()).containsExactly(refused(OFFER, LATE));
         OneMember other = offered(a());
         String its = nonce(other);
-        other.hears(new GroupMessage.Permit("b", "files", claim(4, "a"), its, GROUP, TARGETS, VALID));
+        other.hears(new GroupMessage.Permit("b", "files", claim(4, "a"), its, GROUP, TARGETS, VALID, Optional.empty()));
         assertThat(other.sent()).containsExactly(refused(claim(4, "a"), LATE));
         assertThat(other.hears(permitFor(its)).opened().saga())
                 .as("the requested permit is still valid")
@@ -772,7 +776,7 @@ class PermitTest {
 
         OneMember began = offered(a());
         String asked = nonce(began);
-        began.stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.empty(), NOON))
+        began.stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.empty(), NOON, false))
                 .hears(permitFor(asked));
         assertThat(began.sent()).containsExactly(refused(OFFER, LATE));
     }
@@ -781,7 +785,7 @@ class PermitTest {
     void storesNewerDefinitionFromPermit() {
         GroupDefinition newer = GROUP.withShares(List.of(Sample.smb("docs", 1)));
         OneMember a = offered(a());
-        a.hears(new GroupMessage.Permit("b", "files", OFFER, nonce(a), newer, TARGETS, VALID));
+        a.hears(new GroupMessage.Permit("b", "files", OFFER, nonce(a), newer, TARGETS, VALID, Optional.empty()));
         assertThat(a.events().get(0)).isEqualTo(new GroupEvent.Defined(3, newer, a.wall()));
         assertThat(a.opened().order().plan().step("servers.nfs")).isEmpty();
         OneMember unknown = new OneMember("a");
@@ -833,7 +837,7 @@ class PermitTest {
         OneMember a = OneMember.serving("a", GROUP, claim(3, "a"))
                 .stored(n -> new GroupEvent.OperationReopened(n, "files-3", "undo", NOON));
         SagaState undone = a.saga("files-3", Kind.HAND_OVER, "b")
-                .apply(new SagaEvent.UndoRequested(2, "b", "root", "", NOON))
+                .apply(Make.undoRequested(2, "b", "root", "", NOON))
                 .apply(new SagaEvent.TurnedBack(3, "undo", NOON))
                 .apply(new SagaEvent.HandOverEnded(4, true, "", NOON))
                 .apply(new SagaEvent.Ended(5, Outcome.UNDONE, List.of(), NOON));

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.member.OneMember;
@@ -31,6 +32,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.testing.Make;
 
 /** The preconditions of an undo (the home responds and is up to date), and probes of served resources. */
 @Timeout(20)
@@ -39,7 +41,7 @@ class UndoPreparationTest {
     private static final GroupDefinition GROUP = Sample.group();
 
     private static OperatorRequest.Undo undo(boolean acceptLoss, boolean dryRun) {
-        return new OperatorRequest.Undo(new Undo("files", acceptLoss, dryRun), OneMember.ROOT);
+        return new OperatorRequest.Undo(new Undo("files", acceptLoss, dryRun, false), OneMember.ROOT);
     }
 
     private static final OperatorRequest.Undo UNDO = undo(false, false);
@@ -53,7 +55,7 @@ class UndoPreparationTest {
     }
 
     private static Beat said(MirrorState... mirrors) {
-        return new Beat("a", "files", "boot-a", 3, B2, false, true, List.of(mirrors), List.of(), "m", Map.of(), false);
+        return Make.beat("a", "files", "boot-a", 3, B2, false, true, List.of(mirrors), List.of(), "m", Map.of(), false);
     }
 
     private static OneMember b(Sync sync) {
@@ -65,7 +67,7 @@ class UndoPreparationTest {
         OneMember b =
                 b(Sync.REPLICATING).hears(said(home(Sync.REPLICATING, ""))).wants(UNDO);
         assertThat(b.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-2", "undo", NOON));
-        assertThat(b.told("files-2")).containsExactly(new SagaInput.Undo("a", "root", "typed by hand"));
+        assertThat(b.told("files-2")).containsExactly(MakeFacts.undo("a", "root", "typed by hand"));
         assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "a is up to date", "done", 0, ""));
         assertThat(b.effects(MemberEffect.AcceptLoss.class)).isEmpty();
         assertThat(b.memory.operation().orElseThrow().saga()).contains("files-2");
@@ -273,7 +275,7 @@ class UndoPreparationTest {
     void restartsBrokenGroupUnderSameClaimOnResume() {
         OneMember b =
                 OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of(), List.of("x")));
-        b.wants(new OperatorRequest.Resume(OneMember.ROOT));
+        b.wants(MakeFacts.resume(OneMember.ROOT));
         assertThat(b.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-2", "resume", NOON));
         assertThat(b.told("files-2")).containsExactly(new SagaInput.Release("stopped for a restart"));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "taken down");
@@ -291,7 +293,7 @@ class UndoPreparationTest {
     void doesNotCountRestartAsFailedResume() {
         OneMember b =
                 OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of(), List.of("x")));
-        b.wants(new OperatorRequest.Resume(OneMember.ROOT));
+        b.wants(MakeFacts.resume(OneMember.ROOT));
         b.ended("files-2", Kind.RESUME, "b", Outcome.UNDONE, "taken down");
         assertThat(b.memory.resume().failures()).isZero();
         assertThat(b.memory.resume().lastFailure()).isEmpty();
@@ -301,7 +303,7 @@ class UndoPreparationTest {
     void doesNotRestartGroupClaimedByAnotherMember() {
         OneMember b =
                 OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of(), List.of("x")));
-        b.wants(new OperatorRequest.Resume(OneMember.ROOT));
+        b.wants(MakeFacts.resume(OneMember.ROOT));
         b.hears(Sample.busy("a", claim(3, "a")));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "taken down");
         assertThat(b.orders()).isEmpty();

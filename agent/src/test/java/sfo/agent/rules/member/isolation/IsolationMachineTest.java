@@ -155,7 +155,7 @@ class IsolationMachineTest {
     }
 
     private OneMember resume(Optional<String> override) {
-        return a.wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), override))
+        return a.wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), override, false))
                 .on(new Input.PeerClaims("w", Map.of()));
     }
 

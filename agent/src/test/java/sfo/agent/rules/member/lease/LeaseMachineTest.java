@@ -40,6 +40,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
+import sfo.testing.Make;
 
 /** Lease rules on the active appliance and on the survivor, one decision at a time. */
 @Timeout(20)
@@ -78,7 +79,16 @@ class LeaseMachineTest {
                 "m",
                 heard,
                 false,
-                bound));
+                bound,
+                "",
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                false,
+                Optional.empty(),
+                Optional.empty()));
     }
 
     private static List<MemberEffect.PassUntil> passes(Decision decision) {
@@ -199,7 +209,7 @@ class LeaseMachineTest {
     @Test
     void repeatsProposalWhileVoterWaitsForLease() {
         GroupDefinition two = Sample.group();
-        GroupDefinition three = new GroupDefinition(
+        GroupDefinition three = Make.groupDefinition(
                 "files",
                 1,
                 "a",
@@ -239,7 +249,7 @@ class LeaseMachineTest {
     void withholdsVoteUntilConfirmedLeaseExpires() {
         Decision heard = MemberRules.on(B, leased(), Memory.fresh(0), at(10_000), beat("a", A1, Map.of(), true));
         GroupState state = after(leased(), heard);
-        Input proposal = new Input.Received(new GroupMessage.Propose("c", "files", Sample.claim(2, "c")));
+        Input proposal = new Input.Received(Make.propose("c", "files", Sample.claim(2, "c")));
         Decision early = MemberRules.on(B, state, heard.memory(), at(12_000), proposal);
         assertThat(early.effects())
                 .contains(new MemberEffect.Send(
@@ -259,14 +269,14 @@ class LeaseMachineTest {
         OneMember c = OneMember.of("c", five, A1).at(10_000).on(beat("a", A1, Map.of(), true));
         c.at(11_000).on(beat("d", b2, Map.of(), false));
         assertThat(c.state.claim()).isEqualTo(b2);
-        GroupMessage.Propose asked = new GroupMessage.Propose("b", "files", b2);
+        GroupMessage.Propose asked = Make.propose("b", "files", b2);
         assertThat(c.at(12_000).hears(asked).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", b2, Claim.NONE)));
         // The wait is the 5 s lease plus 1.25 s for clock drift.
         assertThat(c.at(16_249).hears(asked).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", b2, Claim.NONE)));
         assertThat(c.at(16_250).hears(asked).effects(MemberEffect.Send.class))
-                .contains(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", b2, b2)));
+                .contains(new MemberEffect.Send("b", Make.acknowledge("c", "files", b2, b2)));
     }
 
     /** If a voter confirmed a second appliance during the first one's lease, both could hold a valid lease at once. */
@@ -284,11 +294,9 @@ class LeaseMachineTest {
 
         OneMember again = OneMember.of("c", five, A1).at(10_000).on(beat("a", A1, Map.of(), true));
         Claim a3 = Sample.claim(3, "a");
-        assertThat(again.at(11_000)
-                        .hears(new GroupMessage.Propose("a", "files", a3))
-                        .effects(MemberEffect.Send.class))
+        assertThat(again.at(11_000).hears(Make.propose("a", "files", a3)).effects(MemberEffect.Send.class))
                 .as("the candidate's own lease is not waited for")
-                .contains(new MemberEffect.Send("a", new GroupMessage.Acknowledge("c", "files", a3, a3)));
+                .contains(new MemberEffect.Send("a", Make.acknowledge("c", "files", a3, a3)));
     }
 
     /** If b kept waiting, it would wait for the lease of the new active appliance, which is alive. */
@@ -321,7 +329,7 @@ class LeaseMachineTest {
         Claim b2 = Sample.claim(2, "b");
         OneMember a = OneMember.serving("a", five, A1).at(1_000).on(beat("d", b2, Map.of(), false));
         assertThat(a.state.openOperation()).as("a is releasing the group").isPresent();
-        assertThat(a.hears(new GroupMessage.Propose("b", "files", b2)).effects(MemberEffect.Send.class))
+        assertThat(a.hears(Make.propose("b", "files", b2)).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Voting.refusal(Vote.SERVING, "a", b2, Claim.NONE)));
     }
 
@@ -335,7 +343,7 @@ class LeaseMachineTest {
 
     /** A heartbeat from b that confirms the heartbeat that appliance a sent at {@code millis}. */
     private static Beat heardAt(long millis) {
-        return new Beat(
+        return Make.beat(
                 "b",
                 "files",
                 "boot-b",
@@ -383,7 +391,7 @@ class LeaseMachineTest {
         assertThat(idle.memory.lease().passUntil()).isEqualTo(1_500_000_000L);
 
         OneMember begins = OneMember.of("a", LEASED, A1)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON, false));
         assertThat(until(begins.at(1_500).hears(heardAt(1_000))))
                 .as("renewed while the group starts")
                 .containsExactly(6_000L);
@@ -472,9 +480,9 @@ class LeaseMachineTest {
                 .stored(n -> new GroupEvent.Leased(n, A1, NOON));
         b.at(1_000).on(beat("a", A1, Map.of(), true));
         b.at(6_000).on(beat("c", A1, Map.of(), false));
-        b.at(7_249).hears(new GroupMessage.Propose("c", "files", Sample.claim(2, "c")));
+        b.at(7_249).hears(Make.propose("c", "files", Sample.claim(2, "c")));
         assertThat(b.state.claim()).isEqualTo(A1);
-        b.at(7_250).hears(new GroupMessage.Propose("c", "files", Sample.claim(2, "c")));
+        b.at(7_250).hears(Make.propose("c", "files", Sample.claim(2, "c")));
         assertThat(b.state.claim()).isEqualTo(Sample.claim(2, "c"));
     }
 
@@ -483,7 +491,7 @@ class LeaseMachineTest {
                 .hears(heardAt(1_000))
                 .at(10_000)
                 .tick()
-                .wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), override))
+                .wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), override, false))
                 .on(new Input.PeerClaims("w", answers));
     }
 

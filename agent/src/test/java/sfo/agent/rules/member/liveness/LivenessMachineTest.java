@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.member.OneMember;
 import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
-import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
@@ -29,6 +29,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.testing.Make;
 
 /** The contents of heartbeats, what they prove, and how missing ones are handled. */
 @Timeout(20)
@@ -72,6 +73,11 @@ public class LivenessMachineTest {
                         "",
                         "",
                         Optional.of(ReplicaRecord.NONE),
+                        Optional.empty(),
+                        List.of(),
+                        List.of(),
+                        false,
+                        Optional.empty(),
                         Optional.empty()));
         assertThat(a.beat("c")).isEqualTo(beat);
         assertThat(a.effects(MemberEffect.Send.class)).as("one to each peer").hasSize(2);
@@ -128,7 +134,7 @@ public class LivenessMachineTest {
     void remembersLastHeartbeatSentWhileServing() {
         MirrorState alone = Sample.side(Sync.SOLO);
         Beat served =
-                new Beat("a", "files", "x", 3, A1, true, false, List.of(alone), List.of("c1"), "m", Map.of(), false);
+                Make.beat("a", "files", "x", 3, A1, true, false, List.of(alone), List.of("c1"), "m", Map.of(), false);
         OneMember b = OneMember.of("b", GROUP, A1).hears(served).hears(Sample.standingBy("a", A1));
         assertThat(b.memory.liveness().connections()).containsEntry("a", List.of("c1"));
         assertThat(b.memory.liveness().servedMirrors()).containsEntry("a", List.of(alone));
@@ -145,7 +151,7 @@ public class LivenessMachineTest {
         assertThat(b.effects(MemberEffect.Send.class)).isEmpty();
         b.on(new Input.Mirrors(List.of(HERE)));
         assertThat(b.beat("a").mirrors()).containsExactly(HERE);
-        b.hears(new GroupMessage.Propose("c", "files", claim(2, "c")));
+        b.hears(Make.propose("c", "files", claim(2, "c")));
         assertThat(b.beat("a").claim()).isEqualTo(claim(2, "c"));
         assertThat(b.effects().get(0)).isEqualTo(new MemberEffect.PublishStanding());
         b.at(10_000).tick();
@@ -164,7 +170,7 @@ public class LivenessMachineTest {
         for (Sync sync : List.of(Sync.SOLO, Sync.LOST)) {
             OneMember a = OneMember.of("a", Voting.group(Voting.witness(0)), A1).booted("next");
             List<MirrorState> its = List.of(Sample.side(sync));
-            a.hears(a.fresh(new Beat("b", "files", "x", 0, A1, false, true, its, List.of(), "", Map.of(), false)));
+            a.hears(a.fresh(Make.beat("b", "files", "x", 0, A1, false, true, its, List.of(), "", Map.of(), false)));
             boolean confirmed = !a.orders().isEmpty();
             a.hears(a.standsBy("w"));
             assertThat(confirmed || !a.orders().isEmpty()).as("%s", sync).isEqualTo(sync == Sync.LOST);
@@ -205,7 +211,7 @@ public class LivenessMachineTest {
     }
 
     public static Beat versioned(Beat beat, long version) {
-        return new Beat(
+        return Make.beat(
                 beat.from(),
                 beat.group(),
                 beat.boot(),
@@ -249,7 +255,7 @@ public class LivenessMachineTest {
         assertThat(confirmedBy(5_000)).isFalse();
         OneMember a = OneMember.serving("a", GROUP, A1).booted("next");
         Beat earlier = a.fresh(Sample.standingBy("b", A1));
-        Beat otherRun = new Beat(
+        Beat otherRun = Make.beat(
                 "b",
                 "files",
                 earlier.boot(),
@@ -298,7 +304,7 @@ public class LivenessMachineTest {
     void ignoresBusyAbstainingAndDisagreeingPeersInMajority() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         OneMember a = OneMember.serving("a", five, A1).booted("next").at(1_000);
-        Beat forgetful = new Beat(
+        Beat forgetful = Make.beat(
                 "d",
                 "files",
                 "x",
@@ -351,7 +357,7 @@ public class LivenessMachineTest {
         OneMember holds = OneMember.serving("a", GROUP, A1);
         assertThat(resumes(holds.hears(holds.standsBy("b")))).isFalse();
         OneMember requests = OneMember.of("a", GROUP, A1);
-        requests.wants(new OperatorRequest.Resume(OneMember.ROOT));
+        requests.wants(MakeFacts.resume(OneMember.ROOT));
         assertThat(resumes(requests.hears(requests.standsBy("b"))))
                 .as("an operator's resume is under way")
                 .isFalse();
@@ -451,7 +457,7 @@ public class LivenessMachineTest {
     /** Appliance c was paused when a failed. When c continues, it relays old heartbeats from a. */
     @Test
     void ignoresRelayedHeartbeatsAlreadyReceivedDirectly() {
-        Beat last = new Beat("a", "files", "x", 3, A1, true, false, List.of(), List.of(), "a:20", Map.of(), false);
+        Beat last = Make.beat("a", "files", "x", 3, A1, true, false, List.of(), List.of(), "a:20", Map.of(), false);
         OneMember b = OneMember.of("b", THREE, A1)
                 .at(1_000)
                 .hears(Sample.tells("a:9"))
@@ -515,7 +521,7 @@ public class LivenessMachineTest {
                 .isEmpty();
         OneMember busy = OneMember.of("b", GROUP, A1)
                 .stored(n -> new GroupEvent.Abstained(n, "", NOON))
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON, false));
         assertThat(busy.on(new Input.Mirrors(List.of(volume))).events()).isEmpty();
         OneMember soon = OneMember.of("b", GROUP, A1).on(new Input.Mirrors(List.of(volume)));
         soon.stored(n -> new GroupEvent.Abstained(n, "", NOON));

@@ -26,7 +26,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.VolumeProgress;
-import sfo.protocol.peer.GroupMessage;
+import sfo.testing.Make;
 
 /** Appliance a serves, b is its standby, and the witness w is restored. They exchange their real heartbeats. */
 class RestoredVoterTest {
@@ -130,7 +130,7 @@ class RestoredVoterTest {
         a.on(new Input.SagaWantsHandOver(
                 SAGA,
                 a.saga(SAGA, SagaEvent.Kind.FAILOVER, "b")
-                        .apply(new SagaEvent.UndoRequested(2, "b", "root", "", NOON))
+                        .apply(Make.undoRequested(2, "b", "root", "", NOON))
                         .apply(new SagaEvent.TurnedBack(3, "undo", NOON))
                         .apply(new SagaEvent.Permitted(4, offer, List.of(), 15_000, NOON))));
         bootWitness(file);
@@ -138,7 +138,7 @@ class RestoredVoterTest {
         exchange(a, w);
         Claim back = Objects.requireNonNull(
                 a.on(new Input.ReceiverProbed(offer, true)).proposed().get("w"));
-        return a.hears(new GroupMessage.Acknowledge("w", "files", back, back)).told(SAGA);
+        return a.hears(Make.acknowledge("w", "files", back, back)).told(SAGA);
     }
 
     @Test

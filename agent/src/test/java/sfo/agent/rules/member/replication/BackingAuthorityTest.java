@@ -64,7 +64,8 @@ class BackingAuthorityTest {
     void anUnknownGroupCanBeJoinedButDestroysNothing() {
         assertThat(preparations("a", Optional.of(STORED)))
                 .allMatch(it -> BackingAuthority.UNKNOWN.refusal(it).isEmpty());
-        assertThat(BackingAuthority.UNKNOWN.refusal(new MirrorMessage.DestroyReplica("a", "files", TANK)))
+        assertThat(BackingAuthority.UNKNOWN.refusal(
+                        new MirrorMessage.DestroyReplica("a", "files", TANK, Optional.empty())))
                 .isPresent();
     }
 

@@ -17,6 +17,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.testing.Make;
 
 /** When an operator stops a mirror, the standby learns of it before the primary accepts standalone writes. */
 @Timeout(20)
@@ -33,7 +34,7 @@ class LocalReplicasTest {
 
     private static Beat heard(OneMember a, long sent) {
         Beat b = Sample.standingBy("b", A1);
-        return new Beat(
+        return Make.beat(
                 "b",
                 "files",
                 b.boot(),

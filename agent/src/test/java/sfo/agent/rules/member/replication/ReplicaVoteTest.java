@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.member.OneMember;
 import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.Input;
@@ -182,13 +183,13 @@ class ReplicaVoteTest {
     void onlyAnOverrideReleasesWritesWithoutAMajority() {
         replicate("first");
         loseLink();
-        a.wants(new OperatorRequest.Resume(OneMember.ROOT)).on(new Input.PeerClaims("w", Map.of()));
+        a.wants(MakeFacts.resume(OneMember.ROOT)).on(new Input.PeerClaims("w", Map.of()));
         a.at(30_000).on(new Input.Tick());
         assertThat(a.answer().exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(a.answer().reasons()).extracting(Reason::code).containsExactly("WRITES-HELD");
         assertThat(releases()).isEmpty();
 
-        a.wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), Optional.of("both are off")))
+        a.wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), Optional.of("both are off"), false))
                 .on(new Input.PeerClaims("w", Map.of()));
         assertThat(releases()).hasSize(1);
         assertThat(a.answered()).as("the writes are still held").isEmpty();

@@ -76,7 +76,7 @@ class ReplicationMachineTest {
     }
 
     private static MirrorMessage.OpenTarget open(Claim claim, boolean acceptLoss) {
-        return new MirrorMessage.OpenTarget("a", "files", TANK, claim, acceptLoss);
+        return new MirrorMessage.OpenTarget("a", "files", TANK, claim, acceptLoss, Optional.empty());
     }
 
     @Test

@@ -6,6 +6,7 @@ import static sfo.agent.rules.member.Voting.B2;
 import static sfo.agent.rules.member.Voting.NOON;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,7 +101,8 @@ class TimedWriteHoldTest {
     @CsvSource({"false,OFF,false", "false,STALE,false", "false,ON,true", "true,STALE,true"})
     void daemonRestartWaitsUntilTheVoteIsInEffect(boolean settled, Hold hold, boolean restarts) {
         OneMember a = withVote(settled).on(mirror(Sync.FAILED, hold));
-        a.on(new Input.HealthChecked(a.state.servingSaga(), List.of(Fault.Kind.DAEMON.fails(TANK.name(), "gone"))));
+        a.on(new Input.HealthChecked(
+                a.state.servingSaga(), List.of(Fault.Kind.DAEMON.fails(TANK.name(), "gone")), Map.of()));
         assertThat(a.orders().stream().anyMatch(it -> it.order() instanceof SagaRequest.Repair))
                 .isEqualTo(restarts);
     }

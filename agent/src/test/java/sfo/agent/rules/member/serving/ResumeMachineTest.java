@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import sfo.agent.rules.MakeFacts;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.group.GroupRules.Standing;
@@ -37,6 +38,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.plan.Facts;
+import sfo.testing.Make;
 
 /** Invariant I7: a group resumes after confirmation, on request, or after a failed undo. Also covers resolve. */
 @Timeout(20)
@@ -44,7 +46,7 @@ class ResumeMachineTest {
     private static final Claim A1 = claim(1, "a");
     private static final Claim B2 = claim(2, "b");
     private static final GroupDefinition GROUP = Sample.group();
-    private static final OperatorRequest RESUME = new OperatorRequest.Resume(OneMember.ROOT);
+    private static final OperatorRequest RESUME = MakeFacts.resume(OneMember.ROOT);
     private static final OperatorRequest.Resolve RESOLVE = new OperatorRequest.Resolve(OneMember.ROOT);
 
     /** The active appliance after a reboot. */
@@ -100,7 +102,7 @@ class ResumeMachineTest {
     }
 
     private static Beat hasWritesOfItsOwn(Map<String, String> heard) {
-        return new Beat(
+        return Make.beat(
                 "b",
                 "files",
                 "boot-b",
@@ -169,7 +171,7 @@ class ResumeMachineTest {
         assertThat(lost.answer().reasons()).extracting(Reason::code).containsExactly("WRONG-APPLIANCE");
         OneMember busy = OneMember.of("a", GROUP, A1)
                 .wants(RESUME)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON))
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON, false))
                 .on(claims(Map.of()));
         assertThat(busy.answer().reasons()).extracting(Reason::code).containsExactly("WRONG-APPLIANCE");
         assertThat(busy.orders()).isEmpty();
@@ -243,7 +245,7 @@ class ResumeMachineTest {
     @Test
     void closesStuckOperationOnlyAfterItEndsAndReturnsClaim() {
         OneMember b = OneMember.of("b", GROUP, B2)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON, false));
         b.wants(RESOLVE);
         assertThat(b.effects()).containsExactly(new MemberEffect.ReadSaga("w", RESOLVE, "files-2"));
         SagaState running = b.saga("files-2", Kind.FAILOVER, "a");
@@ -279,7 +281,7 @@ class ResumeMachineTest {
                 .isEqualTo(B2);
 
         OneMember other = OneMember.serving("b", GROUP, B2)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-9", Optional.empty(), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-9", Optional.empty(), NOON, false));
         other.on(new Input.SagaRead("w", RESOLVE, "files-9", stuck));
         assertThat(other.state.servingSaga()).contains("files-2");
     }
@@ -296,7 +298,7 @@ class ResumeMachineTest {
     @Test
     void doesNotReturnAnotherAppliancesClaim() {
         OneMember b = OneMember.of("b", GROUP, claim(4, "c"))
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON, false));
         b.on(new Input.SagaRead("w", RESOLVE, "files-2", SagaState.EMPTY));
         assertThat(b.state.claim()).isEqualTo(claim(4, "c"));
         assertThat(b.state.openOperation()).isEmpty();
@@ -305,7 +307,7 @@ class ResumeMachineTest {
     @Test
     void bindsReturnedClaimToLease() {
         OneMember b = OneMember.of("b", GROUP.withLease(Optional.of(new Lease(5))), B2)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON, false));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "no");
         assertThat(b.state.leased()).isEqualTo(b.state.claim());
         assertThat(b.state.claim().appliance()).isEqualTo("a");
@@ -332,7 +334,7 @@ class ResumeMachineTest {
     @Test
     void keepsOperationOpenWhenRepairedJournalLacksItsSaga() {
         OneMember b = OneMember.of("b", GROUP, B2)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON))
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON, false))
                 .repaired(NOON);
         b.on(new Input.SagaNeverOpened("files-2"));
         assertThat(b.events()).isEmpty();
@@ -348,11 +350,11 @@ class ResumeMachineTest {
     @Test
     void rejectsSecondOperationAndNamesRunningOne() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
-        assertThat(b.wants(new OperatorRequest.Undo(new Undo("files", false, false), OneMember.ROOT))
+        assertThat(b.wants(new OperatorRequest.Undo(new Undo("files", false, false, false), OneMember.ROOT))
                         .answer())
                 .satisfies(Says.answer(ExitCode.BUSY, "files: failover", "sfo status files"));
         OneMember stuck = OneMember.of("b", GROUP, B2)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON))
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON, false))
                 .wants(RESUME);
         assertThat(stuck.answer()).satisfies(Says.answer(ExitCode.BUSY, "files: files-2", "sfo status files"));
     }
@@ -413,7 +415,7 @@ class ResumeMachineTest {
     @Test
     void attributesSagaResultToBootThatStartedIt() {
         OneMember a = OneMember.of("a", GROUP, A1)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON, false));
         SagaState before = a.saga("files-1", Kind.RESUME, "a");
         a.booted("next").ended("files-1", OneMember.over(before, Outcome.DONE, ""));
         assertThat(a.state.servingBoot()).isEqualTo("boot");
@@ -439,7 +441,7 @@ class ResumeMachineTest {
         assertThat(taken.state.servingSaga()).isEmpty();
 
         OneMember back = OneMember.of("b", GROUP, B2)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON, false));
         back.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "no carrier");
         assertThat(back.events())
                 .containsExactly(
@@ -450,7 +452,7 @@ class ResumeMachineTest {
     @Test
     void keepsClaimOnRollbackWhenClientsMayHaveWritten() {
         OneMember b = OneMember.of("b", GROUP, B2)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON, false));
         SagaState open = b.saga("files-2", Kind.FAILOVER, "a")
                 .apply(new SagaEvent.StepIntended(2, "open.fo0", Facts.NOTHING, NOON));
         b.ended("files-2", OneMember.over(open, Outcome.UNDONE, "volume tank no longer holds"));
@@ -461,7 +463,7 @@ class ResumeMachineTest {
     @Test
     void stopsServingWhenHigherClaimRevertsCompletedSaga() {
         OneMember a = OneMember.of("a", GROUP, A1)
-                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
+                .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON, false));
         SagaState running = a.saga("files-1", Kind.RESUME, "a");
         a.hears(Sample.standingBy("b", B2));
         assertThat(a.told("files-1")).as("the saga is told to roll back").hasSize(1);
