@@ -14,6 +14,7 @@ import sfo.protocol.model.AutoService.Retention;
 import sfo.protocol.model.AutoService.Selection;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.ManagedDrbd.Survey;
@@ -22,7 +23,6 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Acknowledge;
 import sfo.protocol.peer.GroupMessage.Beat;
-import sfo.protocol.peer.GroupMessage.Propose;
 
 /** Builds the protocol's records from the fields that most tests care about. The others are empty. */
 public final class Make {
@@ -105,11 +105,11 @@ public final class Make {
 
     public static SurveyView surveyView(
             String appliance, List<NicView> nics, List<PluginView> plugins, boolean witness, List<String> peers) {
-        return new SurveyView(appliance, nics, plugins, witness, peers, List.of(), List.of());
+        return new SurveyView(appliance, nics, plugins, witness, peers, List.of(), Feature.supported());
     }
 
     public static SurveyView surveyView(String appliance, List<NicView> nics, List<PluginView> plugins) {
-        return new SurveyView(appliance, nics, plugins, false, List.of(), List.of(), List.of());
+        return new SurveyView(appliance, nics, plugins, false, List.of(), List.of(), Feature.supported());
     }
 
     public static Beat beat(
@@ -148,10 +148,6 @@ public final class Make {
                 false,
                 Optional.empty(),
                 Optional.empty());
-    }
-
-    public static Propose propose(String from, String group, Claim claim) {
-        return new Propose(from, group, claim, 0, "", Optional.empty());
     }
 
     public static Acknowledge acknowledge(String from, String group, Claim proposed, Claim highest) {

@@ -62,12 +62,35 @@ class CiScheduleTest {
     }
 
     @Test
-    void theDeadlineStopsOnlyStepsAfterTheRecommendedSetup() throws Exception {
-        Exec.Output run = run(900, 1, "recommended) sleep 2 ;; embedded) sleep 99");
-
-        assertThat(run.exit()).as("%s", run).isZero();
+    void aFixedStepThatTheDeadlineStopsFailsTheRun() throws Exception {
+        Exec.Output run = run(900, 1, "recommended) sleep 2 ;; host) sleep 99");
+        assertThat(run.exit()).as("%s", run).isEqualTo(1);
         assertThat(outcomes("recommended")).isEqualTo("passed");
-        assertThat(outcomes("embedded")).isEqualTo("stopped");
+        assertThat(outcomes("host")).isEqualTo("FAILED");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"safety, 1", "recommended, 1", "smb, 0"})
+    void aTimeoutIsRepeatedOnlyOutsideTheSafetySteps(String step, int exit) throws Exception {
+        String script = """
+                cd "$0"; mkdir -p .ci it-tests/target; cp "$1" .ci/step; echo "$2 AnIT" >it-tests/slices.txt
+                install /dev/stdin mvnw <<'END'
+                #!/bin/sh
+                for word; do case $word in -Doutcomes.file=*) echo AnIT >"it-tests/target/${word#*=}.repeat"; exit 1 ;; esac; done
+                END
+                SFO_FLAKY=flaky .ci/step "$2"
+                """;
+        Exec.Output run = new Exec()
+                .run(
+                        Call.within(Duration.ofMinutes(2)),
+                        "sh",
+                        "-ec",
+                        script,
+                        root.toString(),
+                        Path.of("../.ci/step").toRealPath().toString(),
+                        step);
+
+        assertThat(run.exit()).as("%s", run).isEqualTo(exit);
     }
 
     @Test

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +18,7 @@ import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Endpoints;
+import sfo.protocol.model.SavedText;
 
 /**
  * Lists the settings for a support bundle, under the keys of the settings file. Settings are listed explicitly, so a
@@ -161,8 +161,7 @@ final class SettingsReport {
     /** Reads the secrets to redact from a file, even if the file's permissions are unsafe. */
     static List<String> secretsIn(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            return new String(in.readNBytes(MAX_SECRET_FILE), StandardCharsets.UTF_8)
-                    .replace("\uFEFF", "")
+            return SavedText.of(in.readNBytes(MAX_SECRET_FILE))
                     .lines()
                     .flatMap(line -> withValue(line).stream())
                     .toList();

@@ -23,7 +23,7 @@ import sfo.protocol.model.Invalid;
 
 /**
  * Signs a member certificate in a short-lived JVM. The agent's own class path omits Bouncy Castle, which would cost it
- * memory for as long as it runs.
+ * 21 MiB of resident memory from its first signature on.
  */
 public final class CertificateSigner {
     private static final Duration LIMIT = Duration.ofSeconds(18);

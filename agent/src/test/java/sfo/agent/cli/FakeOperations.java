@@ -90,7 +90,7 @@ public final class FakeOperations
                 DrillOperations,
                 BackupOperations {
     public static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
-    public static final GroupDefinition G1 = GroupSetting.forNewGroup(group("g1"), List.of());
+    public static final GroupDefinition G1 = GroupSetting.forNewGroup(group("g1"));
 
     /** The received requests and their operators. */
     public final List<Object> asked = new CopyOnWriteArrayList<>();

@@ -65,7 +65,7 @@ final class FakeSnapshots implements SnapshotOperations {
 
     @Override
     public CompletionStage<SnapshotRequest.Reply> answer(String caller, SnapshotRequest request) {
-        return CompletableFuture.completedFuture(new SnapshotRequest.Reply(List.of(), Optional.empty(), ""));
+        return CompletableFuture.completedFuture(new SnapshotRequest.Reply(List.of(), ""));
     }
 
     @Override

@@ -64,7 +64,10 @@ public final class PublicInterface {
                 documentedNames(sources));
     }
 
-    /** Settings keys, metrics, alert kinds, webhook fields and HTTP routes: the first column of the manual's tables. */
+    /**
+     * Settings keys, metrics, alert kinds, webhook fields and HTTP routes: the first column of a release's tables.
+     * {@code ReleasedNamesTest} looks for them in the current code.
+     */
     private static Set<String> documentedNames(Path sources) throws IOException {
         Set<String> names = new TreeSet<>();
         for (String path : List.of("reference/settings", "reference/metrics", "operate/monitoring")) {

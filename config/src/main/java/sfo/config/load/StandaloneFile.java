@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.net.URL;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,6 +29,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.config.load.SettingsErrors.Problem;
+import sfo.protocol.model.SavedText;
 
 /** Reads a self-contained HOCON or JSON file. References to other files, URLs and variables are not allowed. */
 public final class StandaloneFile {
@@ -99,13 +99,10 @@ public final class StandaloneFile {
                         0, "file", file.toString(), "an existing regular file of at most " + MAX_MEBIBYTES + " MiB");
             }
             byte[] bytes = Files.readAllBytes(file);
-            boolean utf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
-            return (utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
+            return SavedText.clean(SavedText.charsetOf(bytes)
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes))
-                    .toString()
-                    .replaceFirst("^\\x{FEFF}", "")
-                    .replaceAll("\r+\n?", "\n");
+                    .toString());
         } catch (CharacterCodingException e) {
             throw error(0, "encoding", "unknown", "UTF-8, or UTF-16 with a byte order mark");
         } catch (IOException e) {

@@ -27,7 +27,6 @@ import sfo.ops.offsite.RestoreMark;
 import sfo.ops.replaced.StateFuzzing;
 import sfo.ops.share.nfs.NfsFuzzing;
 import sfo.ops.share.smb.SmbFuzzing;
-import sfo.ops.snapshot.SnapshotFuzzing;
 import sfo.ops.snapshot.files.SendStreams;
 import sfo.ops.volume.disk.KernelLogFuzzing;
 import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
@@ -92,18 +91,6 @@ public final class Fuzz {
             Map.entry("identity", new Target(FileParsers::identity, HostException.class)),
             Map.entry("pid-file", new Target(FileParsers::pid, IOException.class)),
             Map.entry("relay", new Target(Fuzz::relay, UncheckedIOException.class)),
-            Map.entry(
-                    "image-request",
-                    new Target(
-                            input -> SnapshotFuzzing.request(text(input), FileParsers.file("image", input)),
-                            UncheckedIOException.class)),
-            Map.entry(
-                    "image-chunks",
-                    new Target(
-                            input -> SnapshotFuzzing.replies(text(input), FileParsers.file("image", new byte[0])),
-                            UncheckedIOException.class,
-                            IOException.class,
-                            HostException.class)),
             Map.entry("setting", new Target(FileParsers::setting, Invalid.class)),
             Map.entry("claim", new Target(FileParsers::claim, HostException.class)),
             Map.entry("mirror-record", new Target(FileParsers::mirrorRecord, HostException.class)),

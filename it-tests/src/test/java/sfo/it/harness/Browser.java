@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.it.cluster.Node;
+import sfo.it.cluster.Shell;
 import sfo.it.cluster.Wait;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
@@ -46,8 +47,13 @@ public final class Browser implements AutoCloseable {
 
     /** Starts a browser on an appliance. The driver runs on this machine's loopback and reaches it through a pipe. */
     public static Browser start(Node node) throws IOException {
-        Path directory = Files.createDirectories(home(node));
-        String command = node
+        return start(node, home(node));
+    }
+
+    /** @param home the directory for the browser's files */
+    public static Browser start(Shell host, Path home) throws IOException {
+        Path directory = Files.createDirectories(home);
+        String command = host
                 .command(List.of(Exec.find("chromium").orElseThrow().toString()))
                 .stream()
                 .map(argument -> "'" + argument.replace("'", "'\\''") + "'")
@@ -72,13 +78,13 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Imports an authority for the browsers that are started later, as a user does in their settings. Needs {@code certutil}. */
-    public static void trust(Node node, Path authority) throws IOException {
-        String database = "sql:" + Files.createDirectories(home(node).resolve(".pki/nssdb"));
-        node.sh("certutil -d " + database + " -N --empty-password; certutil -d " + database + " -A -t C,, -n sfo -i "
-                + authority);
+    public static void trust(Path home, Path authority) throws IOException {
+        String database = "sql:" + Files.createDirectories(home.resolve(".pki/nssdb"));
+        Shell.LOCAL.sh("certutil -d " + database + " -N --empty-password; certutil -d " + database
+                + " -A -t C,, -n sfo -i " + authority);
     }
 
-    private static Path home(Node node) {
+    public static Path home(Node node) {
         return node.home().resolveSibling("browser");
     }
 

@@ -30,10 +30,6 @@ public record Release(Path checkout) {
         return NEWEST.name().equals("V" + version.replace('.', '_')) ? Collections.max(older().toList()) : NEWEST;
     }
 
-    static Stream<Released> allButPrevious() {
-        return Stream.of(Released.values()).filter(released -> released != previous());
-    }
-
     public static synchronized Release build(Released released) throws HostException {
         return new Release(Path.of(
                 run(List.of(Path.of("bin/build-release").toAbsolutePath().toString(), released.commit))

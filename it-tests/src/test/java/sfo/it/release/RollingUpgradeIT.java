@@ -2,10 +2,9 @@ package sfo.it.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Node;
@@ -17,7 +16,7 @@ import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 import sfo.testing.Released;
 
-/** Upgrades a pair from each release, one member at a time, while an NFS client writes. */
+/** Upgrades a pair from the previous release, one member at a time, while an NFS client writes. */
 @HostTest
 @LongTest
 @Tag("I4")
@@ -32,11 +31,19 @@ class RollingUpgradeIT extends Scenario {
         upgradeInOrder(Release.previous(), first);
     }
 
-    @ParameterizedTest
-    @MethodSource("sfo.it.release.Release#allButPrevious")
-    void fromOtherReleases(Released released) throws Exception {
-        upgradeInOrder(released, "b");
-        upgradeInOrder(released, "a");
+    @Test
+    void aPeerOfAnEarlierReleaseIsNamedWhileClientsStayServed() throws Exception {
+        create(localServers().tools("git", "mkfs.xfs", "mkfs.btrfs").shares(""));
+        Release.build(Released.V0_3_0).install(cluster);
+        cluster.serve();
+        RunningClient writer = cluster.startWriter("records");
+        upgrade(a, writer);
+
+        assertThat(a.sfo.awaitReason("UPGRADE-NEEDED").group().toString())
+                .contains("upgrade the agent on b to 0.4.0 first");
+        a.sfo.awaitDryRun(reply -> reply.codes().contains("UPGRADE-NEEDED"), "move demo --to b");
+        writer.awaitWrite();
+        writer.assertNothingLost();
     }
 
     private void upgradeInOrder(Released released, String firstName) throws Exception {
@@ -47,7 +54,7 @@ class RollingUpgradeIT extends Scenario {
         Node second = cluster.peerOf(first);
         Release release = Release.build(released);
         release.install(cluster);
-        serveWithReleasedAgents();
+        cluster.serve();
         RunningClient writer = cluster.startWriter("records");
         writer.awaitWrite();
         cluster.failOverTo(b);
@@ -65,31 +72,10 @@ class RollingUpgradeIT extends Scenario {
 
         String create = "group create other --member a --member b --home " + first
                 + " --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24 --gateway 10.77.0.254 -y";
-        if (released == Released.V0_1_0_SNAPSHOT) {
-            // Hide mkfs.xfs, which this old release needs to take over any group.
-            second.sh("mount --bind /dev/null " + Exec.find("mkfs.xfs").orElseThrow());
-            assertThat(releasedClient(release, first, 3, create + " --json"))
-                    .contains("upgrade the agent on " + second);
-        }
         upgrade(second, writer);
         b.sfo.awaitCheck();
         first.sfo.must(create);
         writer.assertNothingLost();
-    }
-
-    /**
-     * Starts the cluster. Releases up to 0.2.0 give a peer only 5 s to accept a new group, so report a slower start as
-     * a timeout instead of a failed assertion.
-     */
-    private void serveWithReleasedAgents() throws TimeoutException {
-        try {
-            cluster.serve();
-        } catch (AssertionError e) {
-            if (e.toString().matches("(?s).*sfo group create .*no (answer|response) from b within 5 s.*")) {
-                throw new TimeoutException(e.getMessage());
-            }
-            throw e;
-        }
     }
 
     private void upgrade(Node node, RunningClient writer) {

@@ -46,7 +46,7 @@ class DashboardRemoteIT extends Scenario {
                 .json()
                 .path("body");
         Browser.trust(
-                b,
+                Browser.home(b),
                 Files.writeString(
                         cluster.folder().resolve("browser.crt"),
                         b.sfo.must("dashboard ca").json().path("certificate").asText()));

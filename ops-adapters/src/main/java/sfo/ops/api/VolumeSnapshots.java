@@ -13,7 +13,6 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ImagePartRequest;
-import sfo.protocol.peer.SnapshotRequest;
 
 /** The snapshots on one host. Methods block. They name a snapshot by its {@link SnapshotView#id}. */
 public interface VolumeSnapshots {
@@ -55,12 +54,6 @@ public interface VolumeSnapshots {
         byte[] read(long offset) throws HostException;
     }
 
-    /** Reads an image on another appliance. */
-    @FunctionalInterface
-    interface RemoteImage {
-        SnapshotRequest.Chunk read(long offset) throws HostException;
-    }
-
     /** This host's images, and the snapshots on the volume if it is mounted here. Oldest first. */
     List<SnapshotView> list(String group, Volume volume, Call call) throws HostException;
 
@@ -74,7 +67,7 @@ public interface VolumeSnapshots {
         throw new HostException("this host cannot exchange files with another");
     }
 
-    /** Like {@link #fetchImage}, from the parts of an archive of the image file. */
+    /** Copies an image to this host, from the parts of an archive of the image file. */
     default void receiveImage(String group, String volume, String id, RemoteParts parts) throws HostException {
         throw new HostException("this host cannot exchange files with another");
     }
@@ -110,11 +103,6 @@ public interface VolumeSnapshots {
     Path mount(String group, String volume, String id) throws HostException;
 
     void unmount(String group, String volume, String id) throws HostException;
-
-    SnapshotRequest.Chunk readImage(String group, String volume, String id, long offset) throws HostException;
-
-    /** Copies an image to this host. */
-    void fetchImage(String group, String volume, String id, RemoteImage image) throws HostException;
 
     /** Runs the checks of {@link #restore}, and changes no data. */
     SnapshotRestore.Preview preview(SnapshotRestore request) throws HostException;

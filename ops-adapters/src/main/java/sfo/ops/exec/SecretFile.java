@@ -1,6 +1,7 @@
 package sfo.ops.exec;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -11,6 +12,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import sfo.ops.api.HostException;
+import sfo.protocol.model.SavedText;
 
 /** Reads and writes files that only their owner may access. */
 public final class SecretFile {
@@ -21,10 +23,10 @@ public final class SecretFile {
 
     private SecretFile() {}
 
-    /** The first line that is not blank, without a byte order mark or surrounding spaces. */
+    /** The first line that is not blank, without surrounding spaces. */
     public static String firstLine(Path file) throws HostException {
         return lines(file).stream()
-                .map(line -> line.replace("\uFEFF", "").strip())
+                .map(String::strip)
                 .filter(line -> !line.isEmpty())
                 .findFirst()
                 .orElseThrow(() -> new HostException(file + " is empty; expected the secret on its first line"));
@@ -40,7 +42,13 @@ public final class SecretFile {
             if (!Files.isRegularFile(file) || Files.size(file) > MOST_BYTES) {
                 throw new HostException(file + ": expected a regular file of at most " + (MOST_BYTES >> 10) + " KiB");
             }
-            return Files.readAllLines(file);
+            byte[] bytes = Files.readAllBytes(file);
+            return SavedText.clean(SavedText.charsetOf(bytes)
+                            .newDecoder()
+                            .decode(ByteBuffer.wrap(bytes))
+                            .toString())
+                    .lines()
+                    .toList();
         } catch (NoSuchFileException e) {
             throw new HostException(file + " does not exist; expected a file with the secret and mode 0600", e);
         } catch (IOException e) {

@@ -33,7 +33,10 @@ public final class Rsync {
 
     private static final int VANISHED = 24;
     private static final int LONGEST_ERROR = 400;
-    /** Matches the rejection of {@code --fsync} by rsync before 3.2.4, a daemon with "refuse options", or rrsync. */
+    /**
+     * Matches the rejection of {@code --fsync} by rsync before 3.2.4, a daemon with "refuse options", or rrsync. Requiring
+     * the option would end every sync to such a destination.
+     */
     private static final Pattern NO_FSYNC = Pattern.compile(
             "--fsync: unknown option|refuse --fsync|option --fsync|invalid rsync-command syntax or options");
 

@@ -46,7 +46,6 @@ import sfo.protocol.model.SnapshotName;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ImagePartRequest;
-import sfo.protocol.peer.SnapshotRequest;
 import sfo.protocol.plan.Resource;
 
 /** The entry point of this package. It runs one job at a time on each volume. */
@@ -401,23 +400,6 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
             access.unmount(catalog.point(id), call);
             return id;
         });
-    }
-
-    @Override
-    public SnapshotRequest.Chunk readImage(String group, String volume, String id, long offset) throws HostException {
-        Catalog catalog = catalog(group, volume);
-        try {
-            catalog.require(id, Call.within(WAIT));
-            return ImageTransfer.read(catalog.images().file(id), offset);
-        } catch (IOException e) {
-            throw new HostException("cannot read snapshot " + id + ": " + e, e);
-        }
-    }
-
-    @Override
-    public void fetchImage(String group, String volume, String id, RemoteImage image) throws HostException {
-        Catalog catalog = catalog(group, volume);
-        copyImage(catalog, id, call -> file -> ImageTransfer.receive(file, image, lock(catalog)));
     }
 
     @Override

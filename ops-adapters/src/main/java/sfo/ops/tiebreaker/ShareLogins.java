@@ -27,7 +27,7 @@ public record ShareLogins(Path directory) {
         Map<Character, String> values = new HashMap<>();
         List<String> lines = SecretFile.lines(file);
         for (int number = 0; number < lines.size(); number++) {
-            String line = lines.get(number).replace("\uFEFF", "");
+            String line = lines.get(number);
             Matcher entry = LINE.matcher(line);
             boolean valid = entry.matches()
                     ? values.put(

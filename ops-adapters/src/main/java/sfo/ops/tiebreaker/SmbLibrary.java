@@ -11,7 +11,7 @@ import java.nio.file.Path;
 
 /**
  * Loads the SMB client together with Bouncy Castle, which it needs. The agent's class path omits that library, because it
- * would cost memory in every agent.
+ * would cost memory in every agent that loads one of its classes: 21 MiB, when that is to sign a certificate.
  */
 final class SmbLibrary extends URLClassLoader {
     private static final String CLIENT = "sfo.ops.tiebreaker.SmbConnection";

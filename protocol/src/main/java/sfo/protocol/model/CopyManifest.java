@@ -93,7 +93,7 @@ public record CopyManifest(
     /** @throws Invalid if the text is not an unmodified manifest, as written by {@link #text} */
     public static CopyManifest parse(String text) {
         try {
-            JsonNode stored = Json.readTree(text.replaceFirst("^\\x{FEFF}", ""));
+            JsonNode stored = Json.readTree(SavedText.clean(text));
             if (stored.path("format").asInt() > FORMAT) {
                 throw new Invalid(
                         "format",

@@ -48,9 +48,13 @@ public record GroupUser(
         this(name, uid, primaryGroup, groups, formerGroups, List.of());
     }
 
+    public static boolean isName(String value) {
+        return NAME.matcher(value).matches();
+    }
+
     /** @throws Invalid unless {@code value} can be the name of a Unix user or group */
     public static String name(String what, String value) {
-        if (!NAME.matcher(value).matches()) {
+        if (!isName(value)) {
             throw new Invalid(what, value, "1 to 32 letters, digits, '_', '.' and '-', beginning with a letter or '_'");
         }
         return value;

@@ -37,11 +37,6 @@ public record Lun(int number, String volume, String path, long bytes, String ser
         }
     }
 
-    /** Whether an agent needs {@link Feature#IMPORTED_LUNS} to read this LUN's definition. */
-    public boolean needsImportSupport() {
-        return number == 0 || !serial.matches("[0-9A-Za-z]{8,32}");
-    }
-
     /**
      * The refusal to replace a LUN's data while initiators are logged in. They would not notice, and would mix what they
      * have cached with the new data.

@@ -23,7 +23,7 @@ public enum ReasonCode {
     AUTO_FAILOVER_UNAVAILABLE(
             Area.LIVENESS,
             "No automatic failover can start, because the [tie-breaker](../operate/tiebreaker.md) is unavailable or the group does not use the [replica vote](../operate/automatic-failover.md#the-replica-vote)",
-            "Check the tie-breaker's server. Start every voter, and upgrade those that run 0.1.0",
+            "Check the tie-breaker's server. Start every voter",
             Weight.WARNS),
     TIEBREAKER_UNUSABLE(
             Area.LIVENESS,
@@ -703,7 +703,7 @@ public enum ReasonCode {
             Weight.BLOCKS),
     UPGRADE_NEEDED(
             Area.HOST,
-            "A member runs an older release, which lacks a feature or requires tools that the group does not use",
+            "A member runs the previous release, which lacks a feature, or a release that is too old to be a peer",
             "[Upgrade](../operate/upgrading.md) that member",
             Weight.BLOCKS,
             Weight.WARNS),

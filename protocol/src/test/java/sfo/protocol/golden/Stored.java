@@ -202,7 +202,7 @@ public final class Stored {
                 new GroupMessage.Definition("a", "files", GROUP, CLAIM),
                 new GroupMessage.DefinitionKept("b", "files", 3, Optional.of("b is no member of it")),
                 new GroupMessage.Destroyed("a", "files"),
-                Make.propose("b", "files", CLAIM),
+                new GroupMessage.Propose("b", "files", CLAIM, 0, "", Optional.empty()),
                 Make.acknowledge("c", "files", CLAIM, CLAIM),
                 new GroupMessage.OfferPermit("b", "files", CLAIM),
                 new GroupMessage.AskPermit("a", "files", CLAIM, "n1"),

@@ -152,7 +152,7 @@ final class AlertSet extends SharedSettingsCommand {
         List<String> urls = new ArrayList<>(webhooks);
         if (webhookFile != null) {
             SecretFile.lines(session().console.file(webhookFile)).stream()
-                    .map(line -> line.replace("\uFEFF", "").strip())
+                    .map(String::strip)
                     .filter(line -> !line.isEmpty() && !line.startsWith("#"))
                     .forEach(urls::add);
         }

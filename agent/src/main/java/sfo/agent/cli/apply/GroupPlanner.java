@@ -129,7 +129,7 @@ record GroupPlanner(ApplyPlan plan, Section file) {
         }
         plan.differs(Action.CREATE, "group " + group.name(), "on " + String.join(", ", group.members()));
         plan.run(command);
-        plan.draft = GroupSetting.forNewGroup(plan.draft, List.of());
+        plan.draft = GroupSetting.forNewGroup(plan.draft);
     }
 
     private static Arguments withNetwork(Arguments command, String prefix, FailoverInterface slot) {

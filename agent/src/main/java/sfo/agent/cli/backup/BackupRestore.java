@@ -1,7 +1,6 @@
 package sfo.agent.cli.backup;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,6 +25,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.SavedText;
 
 @Command(
         name = "restore",
@@ -121,11 +121,7 @@ final class BackupRestore extends Subcommand {
             if (!Files.isRegularFile(path) || Files.size(path) > ConfigBackup.MAX_BYTES) {
                 throw new Invalid("--file", name, "an existing file written by: sfo backup export");
             }
-            byte[] bytes = Files.readAllBytes(path);
-            // Also accept UTF-16 with a byte order mark, which PowerShell writes when it redirects output.
-            boolean utf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
-            return new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-                    .replaceFirst("^\\x{FEFF}", "");
+            return SavedText.of(Files.readAllBytes(path));
         } catch (IOException e) {
             throw new Invalid("--file", name, "a readable file (" + e + ")");
         }

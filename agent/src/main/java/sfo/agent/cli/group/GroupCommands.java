@@ -92,9 +92,7 @@ public final class GroupCommands extends CommandGroup {
                     ProtectionRules.checked(plain, plain.on(plain.terms().withTiebreaker(tiebreaker.read(session()))));
             Map<GroupSetting, String> values = settings.values(session().now());
             GroupDefinition complete = GroupSetting.apply(
-                    GroupSetting.forNewGroup(group, List.of()),
-                    values,
-                    session().now().atZone(ZoneOffset.UTC));
+                    GroupSetting.forNewGroup(group), values, session().now().atZone(ZoneOffset.UTC));
             boolean automatic = complete.autoFailover().isPresent();
             session().console.err(Render.summary(complete, session().console.width()));
             draft.notes().forEach(note -> session().console.err(note + "\n"));

@@ -36,7 +36,6 @@ import sfo.protocol.model.AutoService.Selection;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
-import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ServiceRun;
 
 @Command(
@@ -345,12 +344,7 @@ final class AutoCommands extends CommandGroup {
                                         .map(kept -> " It keeps " + kept + ".")
                                         .orElse(""));
             }
-            Answer answer = create(changed, complete);
-            // If an older agent cannot store the new defaults, create the service without them.
-            return answer.exit() == ExitCode.REFUSED
-                            && answer.reasons().stream().anyMatch(ReasonCode.UPGRADE_NEEDED::isOf)
-                    ? create(changed, service)
-                    : answer;
+            return create(changed, complete);
         }
 
         private Answer create(GroupDefinition definition, AutoService service) {

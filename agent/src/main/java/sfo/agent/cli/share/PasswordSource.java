@@ -10,6 +10,7 @@ import sfo.agent.cli.command.Session;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.SecretFile;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.SavedText;
 
 /** The option that says where to read a new password from. The password itself is never passed on the command line. */
 final class PasswordSource {
@@ -67,7 +68,7 @@ final class PasswordSource {
 
     /** Removes a byte order mark and a carriage return. Spaces are part of the password. */
     private static String valid(String line) {
-        String password = line.replaceFirst("^\\x{FEFF}", "").replaceFirst("\r$", "");
+        String password = SavedText.clean(line).replaceFirst("\n$", "");
         if (password.isEmpty()
                 || password.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES
                 || password.chars().anyMatch(Character::isISOControl)) {

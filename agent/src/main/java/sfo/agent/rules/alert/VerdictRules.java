@@ -326,16 +326,17 @@ public final class VerdictRules {
         if (has(Reason.Weight.BLOCKS)) {
             return say(WARNING, serves + ", but a failover would be refused", "See the reasons below.", check());
         }
-        if (hasWarnings() || has(Reason.Weight.LOSSY)) {
-            return say(WARNING, serves + ", with warnings", "See the reasons below.", check());
+        boolean warns = hasWarnings() || has(Reason.Weight.LOSSY);
+        if (!definition.home().equals(self)) {
+            return say(
+                    warns ? WARNING : INFO,
+                    serves + " away from its home" + (warns ? ", with warnings" : ""),
+                    "Its home, " + definition.home() + ", is responding." + (warns ? " See the reasons below." : ""),
+                    returnHome());
         }
-        return definition.home().equals(self)
-                ? say(OK, serves, "No member knows of a problem. No action is needed.")
-                : say(
-                        INFO,
-                        serves + " away from its home",
-                        "Its home, " + definition.home() + ", is responding.",
-                        returnHome());
+        return warns
+                ? say(WARNING, serves + ", with warnings", "See the reasons below.", check())
+                : say(OK, serves, "No member knows of a problem. No action is needed.");
     }
 
     private boolean isReplicating(String volume) {

@@ -2,10 +2,8 @@ package sfo.agent.rules.definition;
 
 import java.util.List;
 import java.util.Optional;
-import sfo.protocol.control.ExistingData;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.control.Views.SurveyView;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
@@ -15,8 +13,7 @@ public final class ExistingDataRules {
     private ExistingDataRules() {}
 
     /** @param surveys the surveys of the appliances that answered, including their storage */
-    public static Optional<Reason> against(
-            String peer, String group, String volume, ExistingData data, List<SurveyView> surveys) {
+    public static Optional<Reason> against(String peer, String group, String volume, List<SurveyView> surveys) {
         Optional<SurveyView> survey =
                 surveys.stream().filter(each -> each.appliance().equals(peer)).findFirst();
         Optional<StorageView> mirrors = survey.stream()
@@ -29,14 +26,6 @@ public final class ExistingDataRules {
                     ReasonCode.BACKING_UNUSABLE,
                     peer + " did not list its replicas",
                     "check that its agent is running, then try again");
-        }
-        if (data.pool().filter(ExistingData.Pool::onDevice).isPresent()
-                && !survey.get().supports(Feature.EXISTING_DATA)) {
-            return blocks(
-                    ReasonCode.UPGRADE_NEEDED,
-                    "the agent on " + peer
-                            + " is an older release, which cannot import a pool that was created on a block device",
-                    "upgrade the agent on " + peer);
         }
         // Refuse if the peer has a leftover replica with the same name. It would be mistaken for this volume's replica,
         // and a failover could promote its unrelated data.

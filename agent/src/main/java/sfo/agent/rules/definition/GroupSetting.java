@@ -7,11 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.Durability;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ServerSettings;
 
@@ -105,12 +103,10 @@ public enum GroupSetting {
                 .toList();
     }
 
-    /** Enables NFSv3 locks for a new group if every voter supports them. Groups from earlier releases have them off. */
-    public static GroupDefinition forNewGroup(GroupDefinition group, List<SurveyView> voters) {
-        return voters.stream().allMatch(voter -> voter.supports(Feature.NFS3_LOCKS))
-                ? group.withServerSettings(group.serverSettings().withNfs3Locks(true))
-                        .above(group.version() - 1)
-                : group;
+    /** Enables NFSv3 locks. Groups from 0.2.0 and earlier have them off. */
+    public static GroupDefinition forNewGroup(GroupDefinition group) {
+        return group.withServerSettings(group.serverSettings().withNfs3Locks(true))
+                .above(group.version() - 1);
     }
 
     /** The next version of the definition. The values must come from {@link SettingType#parse}. */

@@ -2,10 +2,9 @@ package sfo.agent.rules.definition;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
+import sfo.agent.rules.readiness.Prerequisites;
 import sfo.protocol.control.Views;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
@@ -121,19 +120,13 @@ public final class GrowthRules {
         return reasons;
     }
 
-    /** Checks that every member supports growth, because any of them may have to take over. */
+    /** Checks that every member responds, because any of them may have to take over. */
     public static List<Reason> members(GroupDefinition group, List<Views.SurveyView> surveys) {
-        List<Reason> reasons = new ArrayList<>();
+        List<Reason> reasons = new ArrayList<>(Prerequisites.tooOld(surveys));
         for (String member : group.members()) {
-            Optional<Views.SurveyView> survey =
-                    surveys.stream().filter(s -> s.appliance().equals(member)).findFirst();
-            if (survey.isEmpty()) {
+            if (surveys.stream().noneMatch(survey -> survey.appliance().equals(member))) {
                 reasons.add(
                         ReasonCode.MEMBER_SILENT.blocks(member + " is not responding", "start the agent on " + member));
-            } else if (!survey.get().supports(Feature.VOLUME_GROWTH)) {
-                reasons.add(ReasonCode.UPGRADE_NEEDED.blocks(
-                        "the agent on " + member + " is an older release, which cannot grow volumes or LUNs",
-                        "upgrade the agent on " + member));
             }
         }
         return reasons;

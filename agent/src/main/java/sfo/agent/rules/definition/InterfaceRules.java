@@ -15,7 +15,6 @@ import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
@@ -108,10 +107,6 @@ public final class InterfaceRules {
                     surveys.stream().filter(s -> s.appliance().equals(member)).findFirst();
             if (survey.isEmpty()) {
                 active.ifPresent(serving -> reasons.add(silent(member)));
-            } else if (!survey.get().supports(Feature.INTERFACE_CHANGES)) {
-                reasons.add(ReasonCode.UPGRADE_NEEDED.blocks(
-                        "the agent on " + member + " is an older release that cannot change a failover interface",
-                        "upgrade the agent on " + member));
             } else {
                 GroupDefinition added = after.withInterfaces(List.of(withAddresses(is, added(before, is))));
                 ReadinessRules.addressesTaken(added, survey.get().nics())
@@ -131,9 +126,7 @@ public final class InterfaceRules {
                 }
             }
         }
-        if (!ReasonCode.UPGRADE_NEEDED.isIn(reasons)) {
-            surveys.forEach(survey -> Prerequisites.toVote(after, survey).ifPresent(reasons::add));
-        }
+        surveys.forEach(survey -> Prerequisites.toVote(after, survey).ifPresent(reasons::add));
         return List.copyOf(reasons);
     }
 

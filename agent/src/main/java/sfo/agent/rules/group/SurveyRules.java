@@ -85,7 +85,7 @@ public final class SurveyRules {
         reasons.addAll(HostRules.mtus(group, surveys));
         reasons.addAll(ExposureRules.of(group));
         reasons.addAll(OpenAccess.of(group));
-        reasons.addAll(CopyAdvice.forCheck(group, surveys));
+        reasons.addAll(CopyAdvice.forCheck(group));
         reasons.addAll(NfsHandleRules.warnings(group));
         reasons.addAll(ClientRules.durability(group));
         reasons.addAll(ClientRules.overriddenDurability(group));

@@ -17,18 +17,13 @@ import sfo.protocol.model.ReasonCode;
 public final class CopyAdvice {
     private CopyAdvice() {}
 
-    /**
-     * The findings for {@code sfo check}. Empty if any agent is too old for the copy options that the findings would
-     * suggest.
-     */
-    public static List<Reason> forCheck(GroupDefinition group, List<Views.SurveyView> surveys) {
-        return surveys.stream().allMatch(survey -> survey.supports(Feature.COPY_OPTIONS))
-                ? group.services().stream()
-                        .flatMap(service -> Stream.concat(
-                                keepsNothing(group, service, "").stream(),
-                                unaskedSecrets(group, service).filter(any -> hasSecrets(group)).stream()))
-                        .toList()
-                : List.of();
+    /** The findings for {@code sfo check}. */
+    public static List<Reason> forCheck(GroupDefinition group) {
+        return group.services().stream()
+                .flatMap(service -> Stream.concat(
+                        keepsNothing(group, service, "").stream(),
+                        unaskedSecrets(group, service).filter(any -> hasSecrets(group)).stream()))
+                .toList();
     }
 
     private static Optional<Reason> keepsNothing(GroupDefinition group, AutoService service, String first) {

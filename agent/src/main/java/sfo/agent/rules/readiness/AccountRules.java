@@ -186,10 +186,13 @@ public final class AccountRules {
             String remedy = wanted != null
                     ? "on " + self + ", run: " + kind + "add " + (kind.equals("user") ? "-u " : "-g ") + wanted + " "
                             + name
-                    : kind.equals("user")
-                            ? "correct the name, or run: sfo user add " + group.name() + " " + ShellWord.of(plain)
-                            : "correct the name, or run: sfo user set " + group.name() + " USER --group "
-                                    + ShellWord.of(plain);
+                    : !GroupUser.isName(plain)
+                            ? "correct the name, or see: sfo user add --help"
+                            : kind.equals("user")
+                                    ? "correct the name, or run: sfo user add " + group.name() + " "
+                                            + ShellWord.of(plain)
+                                    : "correct the name, or run: sfo user set " + group.name() + " USER --group "
+                                            + ShellWord.of(plain);
             if (number == null) {
                 reasons.add(ReasonCode.ACCOUNT_MISSING.as(
                         isForced(group, account) ? Weight.BLOCKS : Weight.WARNS,

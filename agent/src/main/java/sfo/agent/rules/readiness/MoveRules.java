@@ -6,8 +6,6 @@ import java.util.stream.Stream;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views.MemberView;
-import sfo.protocol.control.Views.SurveyView;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
@@ -54,17 +52,6 @@ public final class MoveRules {
     public static Optional<Reason> stillJoining(String to, List<MemberView> members) {
         return UndoRules.stillJoining(to, members)
                 .map(joining -> ReasonCode.DESTINATION_BUSY.blocks(joining.text(), joining.mend()));
-    }
-
-    /** One reason for each surveyed agent that is too old for planned moves and maintenance. */
-    public static List<Reason> outdated(List<SurveyView> surveys) {
-        return surveys.stream()
-                .filter(survey -> !survey.supports(Feature.PLANNED_MOVES))
-                .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
-                        "the agent on " + survey.appliance()
-                                + " is an older release without planned moves and maintenance",
-                        "upgrade the agent on " + survey.appliance()))
-                .toList();
     }
 
     public static Answer notAMember(GroupDefinition group, String appliance) {

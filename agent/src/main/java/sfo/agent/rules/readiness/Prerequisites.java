@@ -1,9 +1,7 @@
 package sfo.agent.rules.readiness;
 
-import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,20 +16,15 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.Domain;
-import sfo.protocol.model.Durability;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
-import sfo.protocol.model.Lease;
-import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Rights;
-import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
-import sfo.protocol.model.ShareOptions;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
 
@@ -107,7 +100,7 @@ public final class Prerequisites {
         return Stream.concat(
                         missing(survey, p -> uses(group, p.name()) || p.family().equals("fence"), Weight.BLOCKS)
                                 .stream(),
-                        upgradeNeeded(group, survey, Weight.BLOCKS).stream())
+                        olderRelease(group, survey, Weight.BLOCKS).stream())
                 .toList();
     }
 
@@ -130,71 +123,40 @@ public final class Prerequisites {
      * the fields that it does not know.
      */
     public static Optional<Reason> toVote(GroupDefinition group, SurveyView survey) {
-        return unknownFields(group, survey).map(what -> olderRelease(survey, what, Weight.BLOCKS));
+        return tooOld(List.of(survey)).stream()
+                .findFirst()
+                .or(() -> unknownFields(group, survey).map(what -> olderRelease(survey, what, Weight.BLOCKS)));
     }
 
     private static Optional<String> unknownFields(GroupDefinition group, SurveyView survey) {
-        Map<Feature, String> used = new EnumMap<>(Feature.class);
-        if (group.members().size() > 2 && !group.mirroredVolumes().isEmpty()) {
-            used.put(Feature.SPARES, "mirrored volumes in a group of three or more");
+        if (!group.removedUsers().isEmpty() && !survey.supports(Feature.REMOVED_USERS)) {
+            return Optional.of("the record of removed users");
         }
-        group.autoFailover().ifPresent(on -> used.put(Feature.AUTO_FAILOVER, "automatic failover"));
-        if (group.agreed().stream()
-                .anyMatch(terms -> terms.lease().filter(Lease::isShort).isPresent())) {
-            used.put(Feature.SHORT_LEASE, "a lease below 4 s");
-        }
-        boolean imaged = group.services().stream()
-                .anyMatch(service -> service.kind() == AutoService.Kind.SNAP
-                        && group.volume(service.volume())
-                                .filter(v -> v.managedDrbd().isPresent()
-                                        && List.of(Volume.FileSystem.EXT4, Volume.FileSystem.XFS)
-                                                .contains(v.fileSystem()))
-                                .isPresent());
-        if (hasVolume(group, v -> v.managedDrbd().isPresent())
-                && (imaged || group.members().size() > 2 || group.autoFailover().isPresent())) {
-            used.put(Feature.DRBD_ENGINE, "automatic failover, spares or snapshots with --engine drbd");
-        }
-        if (hasVolume(group, Volume::hasTunnel)) {
-            used.put(Feature.DRBD_TUNNEL, "encrypted DRBD volumes (the setting encrypt-drbd)");
-        }
-        if (group.targets().stream().flatMap(target -> target.luns().stream()).anyMatch(Lun::needsImportSupport)) {
-            used.put(Feature.IMPORTED_LUNS, "the numbers and serials of imported LUNs");
-        }
-        if (group.services().stream()
-                .anyMatch(service ->
-                        service.keepDeleted().isPresent() || service.secrets().isPresent())) {
-            used.put(Feature.COPY_OPTIONS, "--keep-deleted and --secrets for a sync");
-        }
-        if (group.interfaces().stream()
-                .flatMap(slot -> slot.nics().values().stream())
-                .anyMatch(nic -> nic.ipvlan() || nic.noMacTest())) {
-            used.put(Feature.NIC_OPTIONS, "the NIC options ipvlan and no-mac-test");
-        }
-        group.removedUsers().forEach(user -> used.put(Feature.REMOVED_USERS, "the record of removed users"));
-        if (group.targets().stream().anyMatch(IscsiTarget::everyone)) {
-            used.put(Feature.STATED_ACCESS, "--everyone for a target");
-        }
-        group.tiebreaker().ifPresent(share -> used.put(Feature.TIEBREAKER, "a tie-breaker"));
-        group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
-        group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
-        if (!group.serverSettings().withNfs3Locks(false).equals(ServerSettings.DEFAULT)) {
-            used.put(Feature.SERVER_SETTINGS, "--durability and --nfs-lease");
-        }
-        if (group.serverSettings().clientDurability()) {
-            used.put(Feature.CLIENT_DURABILITY, "--durability client");
-        } else if (group.shares().stream().anyMatch(share -> share.options().containsKey(Durability.OPTION))) {
-            used.put(Feature.CLIENT_DURABILITY, "--durability for a share");
-        }
-        if (group.serverSettings().unmodified()) {
-            used.put(Feature.UNMODIFIED_SERVERS, "the group setting --unmodified-servers on");
-        }
-        if (group.serverSettings().nfs3Locks()) {
-            used.put(Feature.NFS3_LOCKS, "the group setting --nfs3-locks on");
-        }
-        return used.entrySet().stream()
-                .filter(feature -> !survey.supports(feature.getKey()))
-                .map(Map.Entry::getValue)
-                .findFirst();
+        return group.targets().stream().anyMatch(IscsiTarget::everyone) && !survey.supports(Feature.STATED_ACCESS)
+                ? Optional.of("--everyone for a target")
+                : Optional.empty();
+    }
+
+    /** Refuses the agents from before the previous release, with which this one is not tested. */
+    public static List<Reason> tooOld(List<SurveyView> surveys) {
+        return surveys.stream()
+                .filter(survey -> !survey.features().containsAll(Feature.BASELINE))
+                .map(survey -> tooOld(survey.appliance()))
+                .toList();
+    }
+
+    /** The same for the status, from the version with which an agent answers. */
+    public static Optional<Reason> tooOld(String appliance, String version) {
+        return version.matches("0\\.[0-3]\\..*")
+                ? Optional.of(tooOld(appliance).withWeight(Weight.WARNS))
+                : Optional.empty();
+    }
+
+    private static Reason tooOld(String appliance) {
+        return ReasonCode.UPGRADE_NEEDED.blocks(
+                "the agent on " + appliance + " is older than " + Feature.PREVIOUS_RELEASE
+                        + ", the oldest release that this agent works with",
+                "upgrade the agent on " + appliance + " to " + Feature.PREVIOUS_RELEASE + " first");
     }
 
     private static <T> List<T> added(List<T> before, List<T> after) {
@@ -212,27 +174,19 @@ public final class Prerequisites {
                 .isEmpty();
         return Stream.concat(
                         missing(survey, p -> uses(group, p.name()), essential ? worst : Weight.WARNS).stream(),
-                        upgradeNeeded(group, survey, worst).stream())
+                        olderRelease(group, survey, worst).stream())
                 .toList();
     }
 
-    private static Optional<Reason> upgradeNeeded(GroupDefinition group, SurveyView survey, Weight weight) {
-        if (survey.supports(Feature.PER_RESOURCE_PREREQUISITES)) {
-            return olderRelease(group, survey, weight);
-        }
-        return missing(survey, p -> firstReleaseRequires(group, p.name()) && !uses(group, p.name()), weight)
-                .map(unused -> ReasonCode.UPGRADE_NEEDED.as(
-                        weight,
-                        "the agent on " + survey.appliance()
-                                + " is an older release that requires tools this group does not use: " + unused.text(),
-                        "upgrade the agent on " + survey.appliance() + ", or " + unused.mend()))
-                .or(() -> olderRelease(group, survey, weight));
-    }
-
     private static Optional<Reason> olderRelease(GroupDefinition group, SurveyView survey, Weight weight) {
-        return unsupported(group, survey)
-                .or(() -> unknownFields(group, survey))
-                .map(what -> olderRelease(survey, what, weight));
+        boolean stated = group.shares().stream()
+                .anyMatch(
+                        share -> Rights.of(share).exist() || Audience.of(share).isPresent());
+        return toVote(group, survey)
+                .or(() -> stated && !survey.supports(Feature.STATED_ACCESS)
+                        ? Optional.of(olderRelease(survey, "the rights and the default audience of a share", weight))
+                        : Optional.empty())
+                .map(reason -> reason.withWeight(weight));
     }
 
     private static Reason olderRelease(SurveyView survey, String what, Weight weight) {
@@ -240,46 +194,6 @@ public final class Prerequisites {
                 weight,
                 "the agent on " + survey.appliance() + " is an older release that rejects " + what,
                 "upgrade the agent on " + survey.appliance());
-    }
-
-    private static Optional<String> unsupported(GroupDefinition group, SurveyView survey) {
-        return group.shares().stream()
-                .flatMap(share -> share.options().keySet().stream())
-                .filter(ShareOptions.ADDED_AFTER_FIRST_RELEASE::contains)
-                .findFirst()
-                .filter(option -> !survey.supports(Feature.RESTRICTING_SHARE_OPTIONS))
-                .map(option -> "the share option \"" + option + "\"")
-                .or(() -> survey.supports(Feature.EXTENDED_SHARES)
-                        ? Optional.empty()
-                        : group.shares().stream()
-                                .flatMap(share -> ShareOptions.beyondFirstRelease(share).stream())
-                                .findFirst()
-                                .map(what -> "the share " + what))
-                .or(() -> !survey.supports(Feature.CONTINUOUS_SHARES)
-                                && group.shares().stream()
-                                        .anyMatch(share -> share.options().containsKey(ContinuousShares.OPTION))
-                        ? Optional.of("continuous shares")
-                        : Optional.empty())
-                .or(() -> !survey.supports(Feature.STATED_ACCESS)
-                                && group.shares().stream()
-                                        .anyMatch(share -> Rights.of(share).exist()
-                                                || Audience.of(share).isPresent())
-                        ? Optional.of("the rights and the default audience of a share")
-                        : Optional.empty())
-                .or(() -> group.users().isEmpty() || survey.supports(Feature.GROUP_USERS)
-                        ? Optional.empty()
-                        : Optional.of("the users of a group"))
-                .or(() -> hasVolume(group, v -> v.managedDrbd().isPresent()) && !survey.supports(Feature.MANAGED_DRBD)
-                        ? Optional.of("volumes created with --engine drbd")
-                        : Optional.empty());
-    }
-
-    private static boolean firstReleaseRequires(GroupDefinition group, String plugin) {
-        return switch (plugin) {
-            case "PrimaryVolume", "MirroredVolume", "MountedVolume", "SmbServer", "AnsweringShares" -> true;
-            case "NfsServer" -> !group.byKernel().contains(KernelServer.NFS);
-            default -> false;
-        };
     }
 
     public static Optional<Reason> missing(SurveyView survey, Predicate<PluginView> needed, Weight weight) {

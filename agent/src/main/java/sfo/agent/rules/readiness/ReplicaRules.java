@@ -145,16 +145,6 @@ public final class ReplicaRules {
     }
 
     /**
-     * Whether this member could destroy data if it ran the product's first release. That release overwrites any backing
-     * device, and treats an asynchronous replica as up to date.
-     */
-    public static boolean needsSafeguards(Volume volume, String member) {
-        return volume.mirrorsAsynchronously()
-                || (volume.kind() instanceof VolumeKind.BuiltIn
-                        && !volume.backing().getOrDefault(member, "").isEmpty());
-    }
-
-    /**
      * The finding that the replicas may be out of date. After a reboot or a clock change, this appliance cannot prove
      * that {@code from} went down at the moment when replication stopped.
      */

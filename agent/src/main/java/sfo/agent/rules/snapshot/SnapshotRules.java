@@ -20,7 +20,6 @@ import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Claim;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Lun;
@@ -101,23 +100,10 @@ public final class SnapshotRules {
                         "leave it to the service, which replaces it at each run"));
     }
 
-    /**
-     * Reports the members without snapshot support. A member without it would serve half-restored data after a
-     * failover, and drop manual snapshots from its replica.
-     */
-    public static List<Reason> olderMembers(List<Views.SurveyView> members) {
-        return members.stream()
-                .filter(survey -> !survey.supports(Feature.SNAPSHOT_COMMANDS))
-                .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
-                        "the agent on " + survey.appliance() + " is an older release without snapshot commands",
-                        "upgrade the agent on " + survey.appliance()))
-                .toList();
-    }
-
     /** The reasons to refuse a restore. All members are checked, because any of them may have to finish it. */
     public static List<Reason> againstRestore(List<Views.SurveyView> members) {
         return Stream.concat(
-                        olderMembers(members).stream(),
+                        Prerequisites.tooOld(members).stream(),
                         members.stream()
                                 .flatMap(survey -> Prerequisites.missing(
                                         survey,

@@ -75,24 +75,21 @@ class ContinuousRulesTest {
         assertThatThrownBy(() -> create(EMPTY, Share.Protocol.NFS, "vm", ON)).isInstanceOf(Invalid.class);
     }
 
-    @ParameterizedTest
-    @CsvSource({"true, ADAPTER-LACKS, WARNS", "false, UPGRADE-NEEDED, BLOCKS"})
-    void everyMemberNeedsANewSambaAndAgent(boolean newAgent, String code, Reason.Weight inAFailover) {
+    @Test
+    void everyMemberNeedsANewSamba() {
         GroupDefinition group = create(EMPTY, Share.Protocol.SMB, "vm", ON);
         PluginView oldSamba = new PluginView(ContinuousShares.PLUGIN, "share", "", false, List.of("Samba: upgrade it"));
-        List<String> features = Feature.supported().stream()
-                .filter(name -> newAgent || !name.equals(Feature.CONTINUOUS_SHARES.name()))
-                .toList();
-        SurveyView member = new SurveyView(
-                "b", List.of(), newAgent ? List.of(oldSamba) : List.of(), false, List.of("a"), List.of(), features);
+
+        SurveyView member =
+                new SurveyView("b", List.of(), List.of(oldSamba), false, List.of("a"), List.of(), Feature.supported());
 
         assertThat(Prerequisites.toChange(EMPTY, group, List.of(member)))
                 .map(Reason::code)
-                .containsExactly(code);
-        assertThat(Prerequisites.toJoin(group, member)).map(Reason::code).containsExactly(code);
+                .containsExactly("ADAPTER-LACKS");
+        assertThat(Prerequisites.toJoin(group, member)).map(Reason::code).containsExactly("ADAPTER-LACKS");
         assertThat(Prerequisites.toFailOver(group, member, "a"))
                 .map(Reason::weight)
-                .containsExactly(inAFailover);
+                .containsExactly(Reason.Weight.WARNS);
         assertThat(Prerequisites.toChange(group, set(group, Map.of(ContinuousShares.OPTION, "")), List.of(member)))
                 .isEmpty();
     }

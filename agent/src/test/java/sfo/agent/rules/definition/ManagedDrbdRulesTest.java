@@ -13,19 +13,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.Sample;
-import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.control.Requests;
-import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Claim;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
@@ -139,13 +135,6 @@ class ManagedDrbdRulesTest {
                 .isTrue();
         assertThat(VoteRules.restrainsDrbd(automatic, new ReplicaRecord(claim, 1, "", false)))
                 .isFalse();
-        List<String> released = Feature.supported().stream()
-                .filter(name -> !name.equals(Feature.DRBD_ENGINE.name()))
-                .toList();
-        assertThat(Prerequisites.toVote(
-                        automatic,
-                        new Views.SurveyView("w", List.of(), List.of(), true, List.of(), List.of(), released)))
-                .hasValueSatisfying(reason -> assertThat(reason.code()).isEqualTo(ReasonCode.UPGRADE_NEEDED.code()));
     }
 
     @Test
@@ -167,7 +156,7 @@ class ManagedDrbdRulesTest {
     }
 
     @Test
-    void oneMemberRequiresEncryptionWhichOlderVotersCannotStore() {
+    void oneMemberRequiresEncryption() {
         var plain = Make.survey("10.0.0.1", 1L << 30, List.of(), List.of());
         var encrypting =
                 new ManagedDrbd.Survey("10.0.0.2", 1L << 30, List.of(), List.of(), 0, true, 0, Optional.empty());
@@ -177,23 +166,6 @@ class ManagedDrbdRulesTest {
                 .adding("c", "b", Optional.empty())
                 .replacing("b", "d", Optional.empty());
         assertThat(changed.encrypted()).isTrue();
-
-        List<String> released = Feature.supported().stream()
-                .filter(name -> !name.equals(Feature.DRBD_TUNNEL.name()))
-                .toList();
-        var older = new Views.SurveyView("b", List.of(), List.of(), false, List.of(), List.of(), released);
-        GroupDefinition encrypted = Sample.group().withVolumes(List.of(volume));
-        assertThat(Prerequisites.toVote(group(), older)).isEmpty();
-        assertThat(Prerequisites.toVote(encrypted, older)).isPresent();
-        assertThat(Prerequisites.toChange(Sample.group(), encrypted, List.of(older)))
-                .anyMatch(ReasonCode.UPGRADE_NEEDED::isOf);
-    }
-
-    @Test
-    void anOlderAgentCannotJoin() {
-        Views.SurveyView older = Make.surveyView("c", List.of(), List.of(), false, List.of());
-        assertThat(Prerequisites.toJoin(group(), older))
-                .anyMatch(reason -> reason.text().contains("--engine drbd"));
     }
 
     @ParameterizedTest

@@ -10,22 +10,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.cli.FakeOperations;
-import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.saga.Planner;
 import sfo.protocol.control.Requests;
-import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Names;
-import sfo.protocol.model.Reason;
-import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Terms;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
-import sfo.testing.Make;
 
 class ProtectionRulesTest {
     private static final GroupDefinition PAIR = FakeOperations.G1;
@@ -84,15 +79,6 @@ class ProtectionRulesTest {
                 "g1", Optional.of(Optional.empty()), List.of(), List.of(), Optional.empty(), Optional.empty());
         assertThatThrownBy(() -> DefinitionRules.withTerms(witnessed(4).withAutoFailover(ON), noLease))
                 .hasMessageContaining("--auto-failover off");
-    }
-
-    @Test
-    void anOlderWitnessWouldDropTheNewFields() {
-        Views.SurveyView older = Make.surveyView("w", List.of(), List.of(), true, List.of("a", "b"));
-        GroupDefinition existing = witnessed(4).withServerSettings(ServerSettings.DEFAULT);
-        assertThat(Prerequisites.toVote(existing, older)).isEmpty();
-        assertThat(Prerequisites.toVote(existing.withAutoFailover(ON), older).map(Reason::code))
-                .contains("UPGRADE-NEEDED");
     }
 
     @Test

@@ -5,21 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.readiness.ClientRules;
-import sfo.agent.rules.readiness.Prerequisites;
 import sfo.protocol.control.Requests;
-import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Durability;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 
 class ShareDurabilityTest {
@@ -56,21 +51,5 @@ class ShareDurabilityTest {
 
         assertThat(ClientRules.durability(group)).map(Reason::code).containsExactly("DURABILITY-CLIENT");
         assertThat(ClientRules.overriddenDurability(group)).hasSize(overlaps);
-    }
-
-    @Test
-    void needsEveryVoterUpgraded() {
-        List<String> features = Feature.supported().stream()
-                .filter(name -> !name.equals(Feature.CLIENT_DURABILITY.name()))
-                .toList();
-        SurveyView older = new SurveyView("b", List.of(), List.of(), false, List.of("a"), List.of(), features);
-        for (GroupDefinition group : List.of(
-                with(EMPTY, "a", CLIENT),
-                EMPTY.withServerSettings(ServerSettings.DEFAULT.withDurability(Durability.CLIENT)))) {
-            assertThat(Prerequisites.toChange(EMPTY, group, List.of(older)))
-                    .map(Reason::code)
-                    .containsExactly("UPGRADE-NEEDED");
-            assertThat(Prerequisites.toVote(group, older)).isPresent();
-        }
     }
 }

@@ -381,7 +381,7 @@ class MemberRulesTest {
         assertThat(knows.abstains()).isTrue();
 
         Claim next = Sample.claim(3, "a");
-        Decision asked = decide(knows, again.memory(), 20, new Input.Received(Make.propose("a", "files", next)));
+        Decision asked = decide(knows, again.memory(), 20, new Input.Received(Voting.proposal(next, knows, 20)));
         assertThat(asked.events()).isEmpty();
         assertThat(asked.effects())
                 .filteredOn(MemberEffect.Send.class::isInstance)

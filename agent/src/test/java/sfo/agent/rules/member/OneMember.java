@@ -167,6 +167,11 @@ public final class OneMember {
         return this;
     }
 
+    /** Receives a proposal from a candidate that has the same definition and has just heard this member. */
+    public OneMember isAskedFor(Claim claim) {
+        return hears(Voting.proposal(claim, state, millis));
+    }
+
     public OneMember hears(GroupMessage message) {
         return on(new Input.Received(message));
     }

@@ -156,4 +156,10 @@ public final class Voting {
     public static GroupMessage.Acknowledge refusal(Vote why, String from, Claim proposed, Claim highest) {
         return new GroupMessage.Acknowledge(from, "files", proposed, highest, Optional.empty(), why.refusal());
     }
+
+    /** The proposal of a candidate that has the voter's definition, and heard the voter at that time. */
+    public static GroupMessage.Propose proposal(Claim claim, GroupState voter, long millis) {
+        return new GroupMessage.Propose(
+                claim.appliance(), "files", claim, voter.version(), "run:" + millis * 1_000_000, Optional.empty());
+    }
 }

@@ -11,7 +11,6 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import sfo.agent.rules.readiness.Prerequisites;
 import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService;
@@ -112,20 +111,16 @@ class CopyRulesTest {
     }
 
     @Test
-    void checkSuggestsKeepingDeletedFilesOnlyWhereThatWouldBeAccepted() {
+    void checkSuggestsKeepingDeletedFiles() {
         AutoService earlier = sync("tank", "", "/b");
         GroupDefinition before = GROUP.withServices(List.of(earlier));
         GroupDefinition after = GROUP.withServices(List.of(earlier.withNewDefaults()));
-        assertThat(CopyAdvice.forCheck(before, List.of(survey(Feature.supported()))))
+        assertThat(CopyAdvice.forCheck(before))
                 .singleElement()
                 .extracting(Reason::mend)
                 .asString()
                 .endsWith("sfo auto set g1 copy --keep-deleted 30");
-        assertThat(CopyAdvice.forCheck(after, List.of(survey(Feature.supported()))))
-                .isEmpty();
-        assertThat(CopyAdvice.forCheck(before, List.of(survey(List.of())))).isEmpty();
-        assertThat(Prerequisites.toVote(before, survey(List.of()))).isEmpty();
-        assertThat(Prerequisites.toVote(after, survey(List.of()))).isPresent();
+        assertThat(CopyAdvice.forCheck(after)).isEmpty();
     }
 
     @ParameterizedTest
@@ -139,11 +134,10 @@ class CopyRulesTest {
         AutoService earlier = sync("tank", "", to);
         AutoService made = earlier.withNewDefaults();
         assertThat(made.keepDeleted().orElse(made.retention().days())).isEqualTo(30);
-        assertThat(CopyAdvice.forCheck(GROUP.withServices(List.of(earlier)), List.of(survey(Feature.supported()))))
+        assertThat(CopyAdvice.forCheck(GROUP.withServices(List.of(earlier))))
                 .extracting(Reason::mend)
                 .containsExactly("run: sfo auto set g1 copy " + option + " 30");
-        assertThat(CopyAdvice.forCheck(GROUP.withServices(List.of(made)), List.of(survey(Feature.supported()))))
-                .isEmpty();
+        assertThat(CopyAdvice.forCheck(GROUP.withServices(List.of(made)))).isEmpty();
     }
 
     @Test

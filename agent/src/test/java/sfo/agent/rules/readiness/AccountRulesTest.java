@@ -50,6 +50,6 @@ class AccountRulesTest {
     void reportsOnlyMissingAccountsWithoutABackup() {
         assertThat(AccountRules.compare(GROUP, "a", "", "b", Map.of("user bob", 1L, "group ci", 2L, "group staff", 3L)))
                 .extracting(Reason::mend)
-                .containsExactly("on b, run: useradd \"Jane Doe\"");
+                .containsExactly("correct the name, or see: sfo user add --help");
     }
 }

@@ -15,10 +15,8 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
-import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
-import sfo.testing.Make;
 
 class PrerequisitesTest {
     private static final GroupDefinition SMB_ON_EXT4 = Sample.group()
@@ -115,48 +113,38 @@ class PrerequisitesTest {
                 .containsExactly("b lacks ganesha.nfsd, rpcbind");
     }
 
+    private static SurveyView withFeatures(List<String> features) {
+        return new SurveyView("b", List.of(), List.of(), false, List.of("a"), List.of(), features);
+    }
+
     @Test
-    void anOlderMemberThatWouldRefuseTheFailoverMustBeUpgraded() {
-        SurveyView older = Make.surveyView("b", List.of(), List.of(NO_GANESHA));
-        assertThat(Prerequisites.toJoin(SMB_ON_EXT4, older))
-                .extracting(Reason::code)
-                .containsExactly("UPGRADE-NEEDED");
-        assertThat(Prerequisites.toFailOver(SMB_ON_EXT4, older, "a"))
+    void thePreviousReleaseIsAPeerAndAnEarlierOneIsNamed() {
+        assertThat(Feature.BASELINE).hasSize(28).isSubsetOf(Feature.supported());
+        assertThat(Prerequisites.toJoin(SMB_ON_EXT4, withFeatures(Feature.BASELINE)))
+                .isEmpty();
+        assertThat(Prerequisites.tooOld("b", "0.4.0")).isEmpty();
+        assertThat(Prerequisites.tooOld("b", "0.10.0")).isEmpty();
+
+        SurveyView earlier = withFeatures(Feature.BASELINE.subList(0, 25));
+        for (List<Reason> reasons : List.of(
+                Prerequisites.toJoin(SMB_ON_EXT4, earlier),
+                Prerequisites.toChange(SMB_ON_EXT4, SMB_ON_EXT4, List.of(earlier)),
+                Prerequisites.toFailOver(SMB_ON_EXT4, earlier, "a"),
+                Prerequisites.toVote(SMB_ON_EXT4, earlier).stream().toList(),
+                Prerequisites.tooOld("b", "0.3.0").stream().toList())) {
+            assertThat(reasons).extracting(Reason::mend).containsExactly("upgrade the agent on b to 0.4.0 first");
+        }
+        assertThat(Prerequisites.toFailOver(SMB_ON_EXT4, earlier, "b"))
+                .as("a failover away from it")
                 .extracting(Reason::weight)
-                .containsExactly(Weight.BLOCKS);
+                .containsExactly(Weight.WARNS);
     }
 
     @Test
-    void newShareOptionsWaitForTheUpgradeOfEveryMember() {
-        GroupDefinition after = Sample.group()
-                .withShares(List.of(new Share(
-                        "x",
-                        Share.Protocol.SMB,
-                        "tank",
-                        "",
-                        false,
-                        false,
-                        List.of(),
-                        9,
-                        Map.of("follow symlinks", "no"))));
-        SurveyView older = Make.surveyView("b", List.of(), List.of());
-        SurveyView current =
-                new SurveyView("a", List.of(), List.of(), false, List.of(), List.of(), Feature.supported());
-        assertThat(Prerequisites.toChange(Sample.group(), after, List.of(current, older)))
-                .extracting(Reason::code)
-                .containsExactly("UPGRADE-NEEDED");
-    }
-
-    @Test
-    void aNewGroupGetsNfs3LocksOnlyIfEveryVoterKnowsThem() {
-        SurveyView older = new SurveyView(
-                "b", List.of(), List.of(), false, List.of("a"), List.of(), List.of(Feature.SERVER_SETTINGS.name()));
-        GroupDefinition withLocks = GroupSetting.forNewGroup(SMB_ON_EXT4, List.of(survey()));
+    void aNewGroupGetsNfs3Locks() {
+        GroupDefinition withLocks = GroupSetting.forNewGroup(SMB_ON_EXT4);
 
         assertThat(withLocks.serverSettings().nfs3Locks()).isTrue();
         assertThat(withLocks.version()).isEqualTo(SMB_ON_EXT4.version());
-        assertThat(Prerequisites.toVote(withLocks, older)).isPresent();
-        assertThat(GroupSetting.forNewGroup(SMB_ON_EXT4, List.of(survey(), older)))
-                .isEqualTo(SMB_ON_EXT4);
     }
 }

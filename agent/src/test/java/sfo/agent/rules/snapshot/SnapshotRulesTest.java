@@ -14,7 +14,6 @@ import sfo.protocol.model.Feature;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.SnapshotName;
-import sfo.testing.Make;
 
 class SnapshotRulesTest {
     private static final String MOUNT = "/srv/sfo/g1/tank";
@@ -41,7 +40,7 @@ class SnapshotRulesTest {
 
     @Test
     void anOlderMemberBlocksARestore() {
-        var older = Make.surveyView("b", List.of(), List.of());
+        var older = new Views.SurveyView("b", List.of(), List.of(), false, List.of(), List.of(), List.of());
         var current = new Views.SurveyView("a", List.of(), List.of(), false, List.of(), List.of(), Feature.supported());
         assertThat(SnapshotRules.againstRestore(List.of(current, older)))
                 .extracting(Reason::code)

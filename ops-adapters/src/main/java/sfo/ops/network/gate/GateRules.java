@@ -11,10 +11,6 @@ import sfo.protocol.model.Cidr;
 
 /** The nftables script of the address gate. It replaces its own two tables in one transaction and touches no other. */
 final class GateRules {
-    /**
-     * The table's name. It differs from the name that {@code sfo-gate@.service} uses, because instances of that unit
-     * flush their chains.
-     */
     static final String TABLE = "sfo_addresses";
 
     static final List<String> FAMILIES = List.of("arp", "inet");

@@ -3,7 +3,6 @@ package sfo.ops.network.gate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -59,9 +58,7 @@ public final class NetworkChecks {
             for (Cidr address : slot.addresses()) {
                 // Warn only if the gate reports a problem. Otherwise an ungated address just means that the group's new
                 // definition has not arrived here yet.
-                if (!state.problem().isEmpty()
-                        && !state.gated().contains(address.address())
-                        && !hasManualGate(address, call)) {
+                if (!state.problem().isEmpty() && !state.gated().contains(address.address())) {
                     found.add(ReasonCode.GATE_MISSING.warns(
                             "the address gate for " + address.host() + " is not in place on " + settings.appliance()
                                     + ": " + state.problem(),
@@ -70,21 +67,6 @@ public final class NetworkChecks {
             }
         }
         return found;
-    }
-
-    /** Whether an instance of {@code sfo-gate@.service} covers the address. */
-    private boolean hasManualGate(Cidr address, Call call) throws HostException {
-        List<String> tokens = List.of(address.host(), "@held", "drop");
-        return gateTable("arp", call).containsAll(tokens)
-                && gateTable("ip", call).containsAll(tokens);
-    }
-
-    /** The tokens of the table's listing, which is empty if there is no such table. */
-    private Set<String> gateTable(String family, Call call) throws HostException {
-        String listing = Exec.find("nft").isEmpty()
-                ? ""
-                : exec.run(call, "nft", "list", "table", family, "sfo_gate").out();
-        return Set.copyOf(List.of(listing.split("[\\s,]+")));
     }
 
     private List<Reason> gateways(FailoverInterface slot, Call call) throws HostException {

@@ -1,7 +1,6 @@
 package sfo.ops.share.importer;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -12,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.SavedText;
 
 /** Reads the files of one import and resolves their include directives. */
 final class SourceFiles {
@@ -98,11 +98,7 @@ final class SourceFiles {
                         file,
                         "at most " + MAX_TOTAL_MIB + " MiB in all files and their includes; import them in parts");
             }
-            int mark = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
-            return new String(
-                            bytes, mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-                    .replace("\uFEFF", "")
-                    .replaceAll("\r+\n?", "\n");
+            return SavedText.of(bytes);
         } catch (IOException e) {
             throw unreadable(file, e);
         }

@@ -562,7 +562,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     && !now.isDetached()
                     && side.wroteAlone(volume, call) != Evidence.NO;
             Optional<String> unfit = DrbdStates.unfit(
-                    DrbdVolume.resource(volume), now, ours, alone, alone && side.hasDiverged(volume, now, call));
+                    DrbdVolume.resource(volume),
+                    now,
+                    ours,
+                    alone,
+                    alone ? side.hasDiverged(volume, now, call) : Evidence.NO);
             if (unfit.isPresent()) {
                 throw new HostException(unfit.get());
             }

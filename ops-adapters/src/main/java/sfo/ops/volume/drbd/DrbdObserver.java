@@ -63,7 +63,12 @@ record DrbdObserver(DrbdVolume side) {
         }
         boolean expectsLink = !managed
                 || (facts.is(DrbdStatus::isPrimary) && !facts.record().session().isEmpty());
-        return DrbdStates.of(facts, expectsLink && facts.is(now -> side.hasDiverged(volume, now, call)));
+        return DrbdStates.of(
+                facts,
+                facts.status()
+                        .filter(_ -> expectsLink)
+                        .map(now -> side.hasDiverged(volume, now, call))
+                        .orElse(Evidence.NO));
     }
 
     /**

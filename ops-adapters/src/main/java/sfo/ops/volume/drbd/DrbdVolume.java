@@ -330,17 +330,20 @@ final class DrbdVolume {
     }
 
     /** Whether the kernel log shows that DRBD has ended the connection because of a split brain. Only for advice. */
-    boolean hasDiverged(Volume volume, DrbdStatus now, Call call) {
-        return now.isStandAlone() && DrbdKernelLog.showsSplitBrain(kernelLog(call), resource(volume), now.minor());
-    }
-
-    private String kernelLog(Call call) {
+    Evidence hasDiverged(Volume volume, DrbdStatus now, Call call) {
+        if (!now.isStandAlone()) {
+            return Evidence.NO;
+        }
         try {
-            return exec.pipe(call, List.of("dmesg"), List.of("grep", "--text", "drbd"))
+            String log = exec.pipe(call, List.of("dmesg"), List.of("grep", "--text", "drbd"))
                     .out();
+            // A resource that is up has logged something, so an empty log was refused or has been overwritten.
+            return log.isBlank()
+                    ? Evidence.UNKNOWN
+                    : Evidence.of(DrbdKernelLog.showsSplitBrain(log, resource(volume), now.minor()));
         } catch (HostException e) {
             LOG.warn("Cannot read the kernel log for {}/{}: {}", file.group, file.volume, e.getMessage());
-            return "";
+            return Evidence.UNKNOWN;
         }
     }
 

@@ -83,20 +83,6 @@ class AddressGateTest extends Sandbox {
     }
 
     @Test
-    void manualGateIsLeftAlone() throws Exception {
-        nft(Files.readAllLines(Path.of("../agent/systemd/sfo-gate@.service")).stream()
-                .filter(line -> line.startsWith("ExecStart="))
-                .map(line -> line.substring(line.indexOf('"') + 1, line.lastIndexOf('"')))
-                .findFirst()
-                .orElseThrow()
-                .replace("%i", TestNetwork.V4));
-        keep(V4, V6);
-        assignAddresses();
-        keep();
-        until(() -> answering().equals(List.of(V6)));
-    }
-
-    @Test
     void failureToStoreIsReportedAndTheRulesAreStillLoaded() throws Exception {
         Files.createDirectory(file.resolveSibling("gate.nft.new"));
         assertThat(keep(V4).problem()).startsWith("cannot update " + file);

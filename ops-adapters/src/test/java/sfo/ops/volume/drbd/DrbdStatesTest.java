@@ -83,7 +83,7 @@ class DrbdStatesTest {
         var stamp = new Stamp(SINCE, "boot", "next", SINCE);
         var facts = new DrbdFacts(record.volume(), record, Set.of(), now, Evidence.of(alone), Set.of(), stamp);
         Set<Marker> markers = new Observation().decide(facts).applyTo(facts).markers();
-        DrbdStates.State is = DrbdStates.of(facts.withStored(record, markers), diverged);
+        DrbdStates.State is = DrbdStates.of(facts.withStored(record, markers), Evidence.of(diverged));
         return record.state(is.role(), is.sync(), is.bytesBehind(), is.detail()).withResync(is.resync());
     }
 
@@ -94,7 +94,7 @@ class DrbdStatesTest {
     }
 
     private static Optional<String> unfit(String said, boolean ours, boolean alone) {
-        return DrbdStates.unfit("r0", DrbdEvents.parse(said).orElseThrow(), ours, alone, false);
+        return DrbdStates.unfit("r0", DrbdEvents.parse(said).orElseThrow(), ours, alone, Evidence.NO);
     }
 
     @Test
@@ -122,7 +122,10 @@ class DrbdStatesTest {
                 .hasValueSatisfying(why -> assertThat(why)
                         .contains("has local writes", "drbdadm adjust r0")
                         .doesNotContain("discard"));
-        assertThat(DrbdStates.unfit("r0", DrbdEvents.parse(SPLIT).orElseThrow(), false, true, true)
+        assertThat(DrbdStates.unfit("r0", DrbdEvents.parse(SPLIT).orElseThrow(), false, true, Evidence.UNKNOWN)
+                        .orElseThrow())
+                .contains("cannot tell whether the replicas have diverged");
+        assertThat(DrbdStates.unfit("r0", DrbdEvents.parse(SPLIT).orElseThrow(), false, true, Evidence.YES)
                         .orElseThrow())
                 .contains("--discard-my-data r0");
         String made = said("Secondary", "Connected role:Secondary", "Inconsistent", "Established", "Inconsistent", 0);

@@ -10,6 +10,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.group.Services;
+import sfo.agent.membership.HelloWatch;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
@@ -18,6 +19,7 @@ import sfo.agent.operations.local.service.LocalServices;
 import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.readiness.HostRules;
+import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.runtime.AgentContext;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Drill;
@@ -88,6 +90,15 @@ public final class LocalAppliance implements ApplianceOperations {
         List<Reason> faults = Stream.of(
                         standby ? DrillRules.findings(s.state().definition().orElseThrow(), drill) : List.<Reason>of(),
                         access.diskFault(),
+                        s.state().definition().orElseThrow().voters().stream()
+                                .sorted()
+                                .flatMap(voter -> agent
+                                        .hellos()
+                                        .latest(voter)
+                                        .flatMap(HelloWatch.Sighting::hello)
+                                        .flatMap(hello -> Prerequisites.tooOld(voter, hello.version()))
+                                        .stream())
+                                .toList(),
                         s.state().definition().orElseThrow().voters().stream()
                                 .filter(agent.hellos()::isDuplicated)
                                 .sorted()

@@ -92,7 +92,7 @@ public final class ReportLists {
                 .map(known -> known.state().definition().orElseThrow())
                 .flatMap(group -> group.volumes().stream()
                         .map(volume ->
-                                new SnapshotRequest(SnapshotRequest.Verb.LIST, group.name(), volume.name(), "", 0)))
+                                new SnapshotRequest(SnapshotRequest.Verb.LIST, group.name(), volume.name(), "", false)))
                 .map(request ->
                         snapshots.answer(self, request).thenApply(Optional::of).toCompletableFuture()));
         return replies.thenCombine(

@@ -18,6 +18,7 @@ import sfo.agent.rules.group.SurveyRules;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.MoveRules;
+import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -158,7 +159,7 @@ public final class LocalMoves implements MoveOperations {
                 && !group.maintenance().contains(to);
         return access.survey(asked, false, Optional.of(group).filter(any -> receives))
                 .thenCombine(access.members(), (surveys, members) -> {
-                    List<Reason> reasons = new ArrayList<>(MoveRules.outdated(surveys));
+                    List<Reason> reasons = new ArrayList<>(Prerequisites.tooOld(surveys));
                     if (receives) {
                         Optional<SurveyView> destination = surveys.stream()
                                 .filter(survey -> survey.appliance().equals(to))

@@ -70,7 +70,7 @@ public final class LocalGroups implements GroupOperations {
                     ? access.wish(
                             group.name(),
                             true,
-                            new OperatorRequest.Create(GroupSetting.forNewGroup(group, surveys), by),
+                            new OperatorRequest.Create(GroupSetting.forNewGroup(group), by),
                             progress)
                     : CompletableFuture.completedFuture(Answer.refused(
                             "group " + group.name() + " was not created: " + String.join("; ", flaws), List.of()));

@@ -39,7 +39,6 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
@@ -152,13 +151,7 @@ public final class LocalSnapshots implements SnapshotOperations {
                 .orElseThrow(() -> new HostException("snapshot " + id + " is no longer on this appliance"));
     }
 
-    private static boolean sendsParts(SnapshotView image, List<Views.SurveyView> surveys) {
-        return surveys.stream()
-                .anyMatch(survey -> image.appliance().equals(Optional.of(survey.appliance()))
-                        && survey.supports(Feature.IMAGE_PARTS));
-    }
-
-    private void fetch(SnapshotView image, GroupDefinition group, Consumer<Progress> progress) throws HostException {
+    private void fetch(SnapshotView image, Consumer<Progress> progress) throws HostException {
         if (isHere(image)) {
             return;
         }
@@ -172,20 +165,11 @@ public final class LocalSnapshots implements SnapshotOperations {
                 progress.accept(new Progress(image.id(), "fetch", title, "running", 0, (offset >> 20) + " MiB"));
             }
         };
-        if (sendsParts(image, surveys(group))) {
-            VolumeSnapshots.RemoteParts parts = members.parts(image, "");
-            host().receiveImage(image.group(), image.volume(), image.id(), offset -> {
-                reached.accept(offset);
-                return parts.read(offset);
-            });
-        } else {
-            host().fetchImage(image.group(), image.volume(), image.id(), offset -> {
-                reached.accept(offset);
-                return members.ask(image, SnapshotRequest.Verb.READ, offset)
-                        .chunk()
-                        .orElseThrow();
-            });
-        }
+        VolumeSnapshots.RemoteParts parts = members.parts(image, "");
+        host().receiveImage(image.group(), image.volume(), image.id(), offset -> {
+            reached.accept(offset);
+            return parts.read(offset);
+        });
         progress.accept(new Progress(
                 image.id(),
                 "fetch",
@@ -248,12 +232,6 @@ public final class LocalSnapshots implements SnapshotOperations {
         return ifActive(group, by, (definition, state) -> {
             String id =
                     SnapshotRules.newId(name, members.list(definition, volume).snapshots(), Instant.now());
-            List<Reason> older = definition.volume(volume).orElseThrow().bySnapshots()
-                    ? SnapshotRules.olderMembers(surveys(definition))
-                    : List.of();
-            if (!older.isEmpty()) {
-                return refused(older);
-            }
             host().create(group, volume, id);
             SnapshotView made = local(definition, volume, id);
             return Answer.done(
@@ -279,7 +257,7 @@ public final class LocalSnapshots implements SnapshotOperations {
             host().destroy(group, volume, copies.get(0).id());
             for (SnapshotView copy : copies) {
                 if (!isHere(copy)) {
-                    members.ask(copy, SnapshotRequest.Verb.DESTROY, 0);
+                    members.destroy(copy);
                 }
             }
             return Answer.done("Destroyed snapshot " + name + " of " + group + "/" + volume + ".");
@@ -291,7 +269,7 @@ public final class LocalSnapshots implements SnapshotOperations {
             String group, String volume, String name, Requests.Operator by, Consumer<Progress> progress) {
         return ifActive(group, by, (definition, state) -> {
             SnapshotView snapshot = find(definition, volume, name).get(0);
-            fetch(snapshot, definition, progress);
+            fetch(snapshot, progress);
             Path point = host().mount(group, volume, snapshot.id());
             return Answer.done(
                     "Snapshot " + name + " is mounted read-only on " + access.self() + " at " + point,
@@ -371,7 +349,7 @@ public final class LocalSnapshots implements SnapshotOperations {
         }
         Answer answer = found.isEmpty()
                 ? restoreFromCopy(request, arguments.from().orElseThrow(), arguments.snapshot(), dryRun, progress)
-                : restoreFromSnapshot(request, found.get(), definition, surveys, dryRun, progress);
+                : restoreFromSnapshot(request, found.get(), dryRun, progress);
         return dryRun && answer.exit() == ExitCode.DONE && !request.to().equals(request.path())
                 ? new Answer(
                         answer.exit(),
@@ -382,14 +360,9 @@ public final class LocalSnapshots implements SnapshotOperations {
     }
 
     private Answer restoreFromSnapshot(
-            SnapshotRestore request,
-            SnapshotView snapshot,
-            GroupDefinition definition,
-            List<Views.SurveyView> surveys,
-            boolean dryRun,
-            Consumer<Progress> progress)
+            SnapshotRestore request, SnapshotView snapshot, boolean dryRun, Consumer<Progress> progress)
             throws HostException {
-        if (!isHere(snapshot) && !request.path().equals("/") && sendsParts(snapshot, surveys)) {
+        if (!isHere(snapshot) && !request.path().equals("/")) {
             return host().restoreFetched(
                             request,
                             "snapshot " + snapshot.name() + " on "
@@ -398,7 +371,7 @@ public final class LocalSnapshots implements SnapshotOperations {
                             dryRun,
                             progress);
         }
-        fetch(snapshot, definition, progress);
+        fetch(snapshot, progress);
         return dryRun
                 ? Answer.done("Dry run. No changes were made.", host().preview(request))
                 : host().restore(request, progress);

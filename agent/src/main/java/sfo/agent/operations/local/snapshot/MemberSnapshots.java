@@ -51,10 +51,9 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
                 if (silent.contains(member)) {
                     throw new HostException(member + " is not responding");
                 }
-                found.addAll(ask(
-                                member,
-                                new SnapshotRequest(SnapshotRequest.Verb.LIST, group.name(), volume, "", 0, details))
-                        .snapshots());
+                found.addAll(
+                        ask(member, new SnapshotRequest(SnapshotRequest.Verb.LIST, group.name(), volume, "", details))
+                                .snapshots());
             } catch (HostException e) {
                 missing.add(ReasonCode.SNAPSHOTS_UNKNOWN.warns(
                         "snapshots of " + group.name() + "/" + volume + " may be missing from the list: "
@@ -66,10 +65,10 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
         return new SnapshotOperations.Listing(found, missing);
     }
 
-    SnapshotRequest.Reply ask(SnapshotView image, SnapshotRequest.Verb verb, long offset) throws HostException {
-        return ask(
+    void destroy(SnapshotView image) throws HostException {
+        ask(
                 image.appliance().orElseThrow(),
-                new SnapshotRequest(verb, image.group(), image.volume(), image.id(), offset));
+                new SnapshotRequest(SnapshotRequest.Verb.DESTROY, image.group(), image.volume(), image.id(), false));
     }
 
     private SnapshotRequest.Reply ask(String member, SnapshotRequest request) throws HostException {
@@ -147,19 +146,12 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
                 Call call = Call.within(LIMIT);
                 return new SnapshotRequest.Reply(
                         request.details() ? host.listInDetail(group, volume, call) : host.list(group, volume, call),
-                        Optional.empty(),
-                        "");
-            }
-            if (request.verb() == SnapshotRequest.Verb.READ) {
-                return new SnapshotRequest.Reply(
-                        List.of(),
-                        Optional.of(host.readImage(group, volume.name(), request.id(), request.offset())),
                         "");
             }
             host.destroy(group, volume.name(), request.id());
-            return new SnapshotRequest.Reply(List.of(), Optional.empty(), "");
+            return new SnapshotRequest.Reply(List.of(), "");
         } catch (HostException e) {
-            return new SnapshotRequest.Reply(List.of(), Optional.empty(), String.valueOf(e.getMessage()));
+            return new SnapshotRequest.Reply(List.of(), String.valueOf(e.getMessage()));
         }
     }
 

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ManagedDrbdRules;
+import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -66,7 +67,7 @@ final class DrbdPlanning {
         } catch (IllegalArgumentException e) {
             return usage(e);
         }
-        return surveyed(group, draft, Feature.MANAGED_DRBD, surveys -> {
+        return surveyed(group, draft, surveys -> {
             if (!request.keepData()) {
                 return planned(group, known, draft, n.bytes(), surveys, next);
             }
@@ -100,7 +101,7 @@ final class DrbdPlanning {
                 volume.onLinkLoss(),
                 DefinitionRules.nextPort(known),
                 volume.backing());
-        return surveyed(group, draft, Feature.DRBD_ENGINE, surveys -> {
+        return surveyed(group, draft, surveys -> {
             List<Reason> full = withoutRoom(draft, surveys, volume.bytes(), Optional.empty());
             return full.isEmpty() ? planned(group, known, draft, volume.bytes(), surveys, next) : refused(full);
         });
@@ -122,9 +123,8 @@ final class DrbdPlanning {
     private CompletionStage<Answer> surveyed(
             GroupDefinition group,
             Volume draft,
-            Feature needed,
             Function<Map<String, ManagedDrbd.Survey>, CompletionStage<Answer>> next) {
-        return olderAgents(group, needed).thenCompose(older -> {
+        return access.survey(group.members()).thenApply(Prerequisites::tooOld).thenCompose(older -> {
             return !older.isEmpty()
                     ? refused(older)
                     : replicas.surveyDrbd(group, draft).thenCompose(replies -> {
@@ -209,10 +209,7 @@ final class DrbdPlanning {
             return completedFuture("");
         }
         return access.survey(group.members())
-                .thenCompose(surveys -> surveys.stream()
-                                        .filter(survey -> survey.supports(Feature.MANAGED_DRBD))
-                                        .count()
-                                < group.members().size()
+                .thenCompose(surveys -> surveys.size() < group.members().size()
                         ? completedFuture("")
                         : replicas.surveyDrbd(group, volume).thenApply(DrbdPlanning::advice));
     }

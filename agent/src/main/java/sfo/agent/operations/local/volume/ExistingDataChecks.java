@@ -76,7 +76,7 @@ final class ExistingDataChecks {
     private CompletionStage<Optional<Reason>> against(
             String peer, String group, Volume volume, ExistingData data, boolean wipe) {
         return access.survey(List.of(peer), true, Optional.empty()).thenCompose(surveys -> {
-            Optional<Reason> found = ExistingDataRules.against(peer, group, volume.name(), data, surveys);
+            Optional<Reason> found = ExistingDataRules.against(peer, group, volume.name(), surveys);
             if (found.isPresent() || !wipe) {
                 return completedFuture(found);
             }

@@ -18,13 +18,11 @@ import sfo.agent.group.GroupsPart;
 import sfo.agent.group.ReplicaRequests;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.ManagedDrbdRules;
-import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.runtime.KeepAlive;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
-import sfo.protocol.control.Views;
 import sfo.protocol.model.Claim;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Reason;
@@ -65,20 +63,11 @@ public final class Replicas {
             boolean dryRun,
             Supplier<CompletionStage<Answer>> next) {
         return access.survey(members).thenCompose(surveys -> {
-            List<String> older = older(surveys);
-            List<Reason> upgrades = older.stream()
-                    .filter(member -> volumes.stream().anyMatch(volume -> ReplicaRules.needsSafeguards(volume, member)))
-                    .map(member -> ReasonCode.UPGRADE_NEEDED.blocks(
-                            "the agent on " + member
-                                    + " is an older release, which neither checks a disk for data nor guards an asynchronous mirror",
-                            "upgrade the agent on " + member))
-                    .toList();
+            List<Reason> upgrades = Prerequisites.tooOld(surveys);
             if (!upgrades.isEmpty()) {
                 return completedFuture(refused(upgrades));
             }
-            List<String> asked =
-                    members.stream().filter(member -> !older.contains(member)).toList();
-            return prepare(group, asked, volumes, wipe ? Action.CHECK_FOR_WIPE : Action.CHECK)
+            return prepare(group, members, volumes, wipe ? Action.CHECK_FOR_WIPE : Action.CHECK)
                     .thenCompose(faults -> {
                         if (!faults.isEmpty()) {
                             return completedFuture(refused(faults.stream()
@@ -86,7 +75,7 @@ public final class Replicas {
                                             fault, "fix the cause, or choose another disk with --backing"))
                                     .toList()));
                         }
-                        return prepare(group, wipe && !dryRun ? asked : List.of(), volumes, Action.WIPE)
+                        return prepare(group, wipe && !dryRun ? members : List.of(), volumes, Action.WIPE)
                                 .thenCompose(failed -> failed.isEmpty()
                                         ? next.get()
                                         : completedFuture(Answer.of(
@@ -128,13 +117,6 @@ public final class Replicas {
     /** Whether the member's backing might hold data. Also true if the check fails for any other reason. */
     CompletionStage<Boolean> wouldErase(String group, String member, Volume volume) {
         return prepare(group, List.of(member), List.of(volume), Action.CHECK).thenApply(faults -> !faults.isEmpty());
-    }
-
-    private static List<String> older(List<Views.SurveyView> surveys) {
-        return surveys.stream()
-                .filter(survey -> !survey.supports(Feature.BACKING_CHECKS))
-                .map(Views.SurveyView::appliance)
-                .toList();
     }
 
     private static Answer refused(List<Reason> reasons) {

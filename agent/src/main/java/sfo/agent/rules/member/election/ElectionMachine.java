@@ -2,7 +2,6 @@ package sfo.agent.rules.member.election;
 
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -16,7 +15,6 @@ import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
@@ -75,18 +73,13 @@ public final class ElectionMachine {
     }
 
     private Vote voteAsStandby(GroupMessage.Propose proposal) {
-        // An agent of the first release sends no definition version and no heartbeat mark, and counts only the members
-        // as voters.
-        boolean unversioned = proposal.definitionVersion() == 0;
         // 4. The voter and the candidate have the same definition, and so agree on the voters and the lease (ADR 0007).
-        if (unversioned
-                ? !hasOnlyMembers()
-                : proposal.definitionVersion() != context.journal().version()) {
+        if (proposal.definitionVersion() != context.journal().version()) {
             return Vote.OTHER_DEFINITION;
         }
         // 5. The proposal is recent. If it is old, the candidate may already have told its operator that the failover
         // failed.
-        if (!unversioned && !liveness.isFresh(proposal.heard())) {
+        if (!liveness.isFresh(proposal.heard())) {
             return Vote.STALE;
         }
         // 6. The active appliance is silent here too, and any lease that this voter renewed has expired (ADR 0007).
@@ -107,11 +100,6 @@ public final class ElectionMachine {
                         .allMatch(basis -> VoteRules.vouches(context.journal().replicas(), proposal.from(), basis))
                 ? Vote.GRANTED
                 : Vote.REPLICA_OUTDATED;
-    }
-
-    private boolean hasOnlyMembers() {
-        GroupDefinition group = context.definition();
-        return group.equals(group.on(new Terms(List.of(), group.lease())));
     }
 
     private Claim ownClaim() {

@@ -7,7 +7,7 @@ import sfo.protocol.peer.MirrorMessage;
 
 /**
  * Decides who may have this appliance create, overwrite or destroy a replica's backing: only the owner of the claim that
- * is stored here, under that claim. A request of an earlier release has no claim, so only its sender is checked.
+ * is stored here, under that claim.
  *
  * @param stored the highest claim of the group that is stored here
  * @param member whether this appliance is a member, according to its own definition
@@ -35,8 +35,7 @@ public record BackingAuthority(Claim stored, boolean member) {
     }
 
     private boolean isFromOwner(MirrorMessage.BackingRequest request) {
-        return stored.appliance().equals(request.from())
-                && request.claim().orElse(stored).equals(stored);
+        return stored.appliance().equals(request.from()) && request.claim().equals(Optional.of(stored));
     }
 
     /** An appliance gets its backings before it joins, when it cannot have the current claim yet. */
@@ -44,7 +43,7 @@ public record BackingAuthority(Claim stored, boolean member) {
         return !member
                 && !(request instanceof MirrorMessage.DestroyReplica)
                 && request.claim().stream()
-                        .allMatch(claim -> claim.appliance().equals(request.from()) && claim.outranks(stored));
+                        .anyMatch(claim -> claim.appliance().equals(request.from()) && claim.outranks(stored));
     }
 
     private static boolean onlyReads(MirrorMessage.BackingRequest request) {

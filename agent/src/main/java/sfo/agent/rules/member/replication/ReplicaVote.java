@@ -92,11 +92,10 @@ public final class ReplicaVote {
     }
 
     /**
-     * Whether the heartbeat's sender has stored this appliance's replica record. Also true if the sender's release is
-     * too old to store such records.
+     * Whether the heartbeat's sender has stored this appliance's replica record.
      */
     public boolean isKnownTo(Beat beat) {
-        return record().isNone() || beat.replicas().map(record()::equals).orElse(true);
+        return record().isNone() || beat.replicas().equals(Optional.of(record()));
     }
 
     private ReplicaRecord record() {

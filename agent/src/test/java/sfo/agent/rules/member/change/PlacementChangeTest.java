@@ -12,7 +12,7 @@ import sfo.agent.rules.member.OneMember;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.handover.MovePreparationTest;
 import sfo.agent.rules.readiness.MaintenanceRules;
-import sfo.agent.rules.readiness.MoveRules;
+import sfo.agent.rules.readiness.Prerequisites;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Planned.Kind;
@@ -140,7 +140,7 @@ class PlacementChangeTest {
                         List.of()),
                 new Views.SurveyView(
                         "b", List.of(), List.of(), false, List.of(), List.of(), List.of(), List.of(), List.of()));
-        assertThat(MoveRules.outdated(surveys))
+        assertThat(Prerequisites.tooOld(surveys))
                 .singleElement()
                 .satisfies(Says.reason("UPGRADE-NEEDED", Weight.BLOCKS, "agent on b"));
     }

@@ -318,7 +318,7 @@ class ClaimsTest {
         b.hears(b.standsBy("c"));
         assertThat(b.state.abstains()).isFalse();
         assertThat(b.events()).contains(new GroupEvent.CaughtUp(b.state.ordinal(), "heard from a, c", b.wall()));
-        b.at(4_000).hears(Make.propose("c", "files", claim(2, "c")));
+        b.at(4_000).isAskedFor(claim(2, "c"));
         assertThat(b.state.claim()).isEqualTo(claim(2, "c"));
     }
 
@@ -396,7 +396,7 @@ class ClaimsTest {
     void answersStaleProposalWithCurrentClaim() {
         OneMember c = OneMember.of("c", Sample.members("a", "b", "c", "d", "e"), B2);
         for (Claim late : List.of(claim(2, "e"), claim(1, "e"))) {
-            c.hears(Make.propose("e", "files", late));
+            c.isAskedFor(late);
             assertThat(c.events()).isEmpty();
             assertThat(c.sent())
                     .containsExactly(new MemberEffect.Send("e", Voting.refusal(Vote.OUTRANKED, "c", late, B2)));
@@ -408,10 +408,9 @@ class ClaimsTest {
     void withholdsVoteWhileActiveApplianceResponds() {
         OneMember c = OneMember.of("c", Sample.members("a", "b", "c"), A1);
         c.at(1_000).hears(Sample.serving("a", A1));
-        GroupMessage.Propose propose = Make.propose("b", "files", B2);
-        assertThat(c.at(3_900).hears(propose).sent())
+        assertThat(c.at(3_900).isAskedFor(B2).sent())
                 .containsExactly(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", B2, A1)));
-        assertThat(c.at(4_000).hears(propose).sent())
+        assertThat(c.at(4_000).isAskedFor(B2).sent())
                 .containsExactly(new MemberEffect.Send("b", Make.acknowledge("c", "files", B2, B2)));
     }
 

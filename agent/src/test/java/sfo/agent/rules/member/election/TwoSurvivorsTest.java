@@ -37,7 +37,7 @@ class TwoSurvivorsTest {
     void abortsFailoverWhenAnotherMemberClaimsDuringProbe(String override) {
         OperatorRequest.Failover request =
                 OneMember.failover(Optional.of(override).filter(text -> !text.isEmpty()));
-        b.wants(request).at(100).hears(Make.propose("c", "files", C2));
+        b.wants(request).at(100).isAskedFor(C2);
         assertThat(b.sent()).containsExactly(new MemberEffect.Send("c", Make.acknowledge("b", "files", C2, C2)));
 
         b.at(500).proved(request, "a");
@@ -51,7 +51,7 @@ class TwoSurvivorsTest {
     void yieldsToHigherProposalDuringVote() {
         asksForVotes();
         assertThat(b.proposed()).hasSize(4);
-        b.at(600).hears(Make.propose("c", "files", C2));
+        b.at(600).isAskedFor(C2);
         assertThat(b.answer().exit()).isEqualTo(ExitCode.BUSY);
     }
 
@@ -59,7 +59,7 @@ class TwoSurvivorsTest {
     void doesNotYieldToLowerProposalDuringVote() {
         asksForVotes();
         Claim lower = Sample.claim(2, "a");
-        b.at(600).hears(Make.propose("a", "files", lower));
+        b.at(600).isAskedFor(lower);
         assertThat(b.sent())
                 .containsExactly(new MemberEffect.Send(
                         "a", Voting.refusal(Vote.OWN_CLAIM_HIGHER, "b", lower, Sample.claim(1, "a"))));

@@ -677,10 +677,10 @@ class FailoverMachineTest {
 
     @Test
     void storesClaimBeforeAcknowledgingIt() {
-        OneMember c = OneMember.of("c", Sample.members("a", "b", "c"), A1).hears(Make.propose("b", "files", B2));
+        OneMember c = OneMember.of("c", Sample.members("a", "b", "c"), A1).isAskedFor(B2);
         assertThat(c.events()).containsExactly(new GroupEvent.ClaimKnown(3, B2, "proposed by b", NOON));
         assertThat(c.sent()).containsExactly(new MemberEffect.Send("b", Make.acknowledge("c", "files", B2, B2)));
-        c.hears(Make.propose("b", "files", B2));
+        c.isAskedFor(B2);
         assertThat(c.events()).as("a repeated proposal").isEmpty();
         assertThat(c.sent()).containsExactly(new MemberEffect.Send("b", Make.acknowledge("c", "files", B2, B2)));
     }
@@ -691,7 +691,7 @@ class FailoverMachineTest {
                 OneMember.serving("a", Sample.members("a", "b", "c"), A1),
                 OneMember.of("a", Sample.members("a", "b", "c"), A1)
                         .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON, false)))) {
-            busy.hears(Make.propose("b", "files", B2));
+            busy.isAskedFor(B2);
             assertThat(busy.events()).isEmpty();
             assertThat(busy.sent())
                     .containsExactly(new MemberEffect.Send("b", Voting.refusal(Vote.SERVING, "a", B2, A1)));
@@ -702,7 +702,7 @@ class FailoverMachineTest {
     void yieldsOnlyToHigherConcurrentProposal() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = OneMember.of("b", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
-        b.hears(Make.propose("c", "files", claim(2, "c")));
+        b.isAskedFor(claim(2, "c"));
         assertThat(b.answer())
                 .satisfies(Says.answer(
                         ExitCode.BUSY,
@@ -710,7 +710,7 @@ class FailoverMachineTest {
                         "sfo status files"));
         assertThat(b.state.claim()).isEqualTo(claim(2, "c"));
         OneMember c = OneMember.of("c", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
-        c.hears(Make.propose("b", "files", B2));
+        c.isAskedFor(B2);
         assertThat(c.answered()).isEmpty();
         assertThat(c.state.claim()).isEqualTo(A1);
         assertThat(c.memory.operation()).isPresent();
@@ -841,10 +841,10 @@ class FailoverMachineTest {
     void votesWithoutWaitingForOwnLease() {
         GroupDefinition three = Sample.members("a", "b", "c").withLease(Optional.of(new Lease(5)));
         OneMember a = OneMember.of("a", three, A1).at(1_000);
-        a.hears(Make.propose("b", "files", B2));
+        a.isAskedFor(B2);
         assertThat(a.state.claim()).isEqualTo(B2);
         OneMember c = OneMember.of("c", three, A1).at(1_000);
-        c.hears(Make.propose("b", "files", B2));
+        c.isAskedFor(B2);
         assertThat(c.state.claim()).isEqualTo(A1);
     }
 

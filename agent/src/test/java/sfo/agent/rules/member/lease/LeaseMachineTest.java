@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -249,12 +250,13 @@ class LeaseMachineTest {
     void withholdsVoteUntilConfirmedLeaseExpires() {
         Decision heard = MemberRules.on(B, leased(), Memory.fresh(0), at(10_000), beat("a", A1, Map.of(), true));
         GroupState state = after(leased(), heard);
-        Input proposal = new Input.Received(Make.propose("c", "files", Sample.claim(2, "c")));
-        Decision early = MemberRules.on(B, state, heard.memory(), at(12_000), proposal);
+        LongFunction<Input> proposal =
+                millis -> new Input.Received(Voting.proposal(Sample.claim(2, "c"), state, millis));
+        Decision early = MemberRules.on(B, state, heard.memory(), at(12_000), proposal.apply(12_000));
         assertThat(early.effects())
                 .contains(new MemberEffect.Send(
                         "c", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "b", Sample.claim(2, "c"), A1)));
-        Decision late = MemberRules.on(B, state, early.memory(), at(17_000), proposal);
+        Decision late = MemberRules.on(B, state, early.memory(), at(17_000), proposal.apply(17_000));
         assertThat(after(state, late).claim()).isEqualTo(Sample.claim(2, "c"));
     }
 
@@ -269,13 +271,12 @@ class LeaseMachineTest {
         OneMember c = OneMember.of("c", five, A1).at(10_000).on(beat("a", A1, Map.of(), true));
         c.at(11_000).on(beat("d", b2, Map.of(), false));
         assertThat(c.state.claim()).isEqualTo(b2);
-        GroupMessage.Propose asked = Make.propose("b", "files", b2);
-        assertThat(c.at(12_000).hears(asked).effects(MemberEffect.Send.class))
+        assertThat(c.at(12_000).isAskedFor(b2).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", b2, Claim.NONE)));
         // The wait is the 5 s lease plus 1.25 s for clock drift.
-        assertThat(c.at(16_249).hears(asked).effects(MemberEffect.Send.class))
+        assertThat(c.at(16_249).isAskedFor(b2).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", b2, Claim.NONE)));
-        assertThat(c.at(16_250).hears(asked).effects(MemberEffect.Send.class))
+        assertThat(c.at(16_250).isAskedFor(b2).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Make.acknowledge("c", "files", b2, b2)));
     }
 
@@ -294,7 +295,7 @@ class LeaseMachineTest {
 
         OneMember again = OneMember.of("c", five, A1).at(10_000).on(beat("a", A1, Map.of(), true));
         Claim a3 = Sample.claim(3, "a");
-        assertThat(again.at(11_000).hears(Make.propose("a", "files", a3)).effects(MemberEffect.Send.class))
+        assertThat(again.at(11_000).isAskedFor(a3).effects(MemberEffect.Send.class))
                 .as("the candidate's own lease is not waited for")
                 .contains(new MemberEffect.Send("a", Make.acknowledge("c", "files", a3, a3)));
     }
@@ -329,7 +330,7 @@ class LeaseMachineTest {
         Claim b2 = Sample.claim(2, "b");
         OneMember a = OneMember.serving("a", five, A1).at(1_000).on(beat("d", b2, Map.of(), false));
         assertThat(a.state.openOperation()).as("a is releasing the group").isPresent();
-        assertThat(a.hears(Make.propose("b", "files", b2)).effects(MemberEffect.Send.class))
+        assertThat(a.isAskedFor(b2).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Voting.refusal(Vote.SERVING, "a", b2, Claim.NONE)));
     }
 
@@ -480,9 +481,9 @@ class LeaseMachineTest {
                 .stored(n -> new GroupEvent.Leased(n, A1, NOON));
         b.at(1_000).on(beat("a", A1, Map.of(), true));
         b.at(6_000).on(beat("c", A1, Map.of(), false));
-        b.at(7_249).hears(Make.propose("c", "files", Sample.claim(2, "c")));
+        b.at(7_249).isAskedFor(Sample.claim(2, "c"));
         assertThat(b.state.claim()).isEqualTo(A1);
-        b.at(7_250).hears(Make.propose("c", "files", Sample.claim(2, "c")));
+        b.at(7_250).isAskedFor(Sample.claim(2, "c"));
         assertThat(b.state.claim()).isEqualTo(Sample.claim(2, "c"));
     }
 

@@ -151,7 +151,7 @@ public class LivenessMachineTest {
         assertThat(b.effects(MemberEffect.Send.class)).isEmpty();
         b.on(new Input.Mirrors(List.of(HERE)));
         assertThat(b.beat("a").mirrors()).containsExactly(HERE);
-        b.hears(Make.propose("c", "files", claim(2, "c")));
+        b.isAskedFor(claim(2, "c"));
         assertThat(b.beat("a").claim()).isEqualTo(claim(2, "c"));
         assertThat(b.effects().get(0)).isEqualTo(new MemberEffect.PublishStanding());
         b.at(10_000).tick();

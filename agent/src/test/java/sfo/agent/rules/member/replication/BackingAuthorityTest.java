@@ -18,7 +18,7 @@ class BackingAuthorityTest {
     private static final Volume TANK = Sample.volume("tank");
     private static final Claim STORED = Sample.claim(2, "a");
 
-    /** Generation 0 stands for an earlier release, which sends no claim. */
+    /** Generation 0 stands for a request without a claim. */
     private static Optional<Claim> claim(int generation, String owner) {
         return generation == 0 ? Optional.empty() : Optional.of(Sample.claim(generation, owner));
     }
@@ -35,7 +35,7 @@ class BackingAuthorityTest {
     @CsvSource({
         // member, sender, generation, owner, prepares, destroys
         "true,  a, 2, a, true,  true",
-        "true,  a, 0, a, true,  true",
+        "true,  a, 0, a, false, false",
         "true,  a, 1, a, false, false",
         "true,  a, 3, a, false, false",
         "true,  c, 2, a, false, false",
@@ -43,7 +43,7 @@ class BackingAuthorityTest {
         "true,  c, 0, c, false, false",
         "false, a, 2, a, true,  true",
         "false, c, 3, c, true,  false",
-        "false, c, 0, c, true,  false",
+        "false, c, 0, c, false, false",
         "false, c, 1, c, false, false",
         "false, c, 3, a, false, false"
     })

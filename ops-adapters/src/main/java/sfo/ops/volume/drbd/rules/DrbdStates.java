@@ -2,6 +2,7 @@ package sfo.ops.volume.drbd.rules;
 
 import java.util.Optional;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -23,11 +24,11 @@ public final class DrbdStates {
     }
 
     public static State of(DrbdFacts facts) {
-        return of(facts, false);
+        return of(facts, Evidence.NO);
     }
 
     /** @param diverged whether the kernel log shows a split brain, which changes only the advice */
-    public static State of(DrbdFacts facts, boolean diverged) {
+    public static State of(DrbdFacts facts, Evidence diverged) {
         MirrorRecord record = facts.record();
         String resource = record.volume().drbd().orElseThrow();
         if (facts.is(DrbdStatus::isPrimary)) {
@@ -88,7 +89,7 @@ public final class DrbdStates {
      * @param diverged whether DRBD has detected a split brain
      */
     public static Optional<String> unfit(
-            String resource, DrbdStatus now, boolean ours, boolean alone, boolean diverged) {
+            String resource, DrbdStatus now, boolean ours, boolean alone, Evidence diverged) {
         String why = "";
         if (now.isPrimary() && !ours) {
             why = " is already primary on this appliance; unmount it, then run: drbdadm secondary " + resource;
@@ -96,17 +97,19 @@ public final class DrbdStates {
             why =
                     " is Inconsistent on both appliances; on the appliance with the correct data, run: drbdadm primary --force "
                             + resource + ", then drbdadm secondary " + resource;
-        } else if (alone && diverged) {
+        } else if (alone && diverged == Evidence.YES) {
             why = " is disconnected: " + splitBrain(resource);
         } else if (alone) {
-            why =
-                    " is disconnected and has local writes that the peer does not have; run on both appliances: drbdadm adjust "
-                            + resource;
+            why = " is disconnected and has local writes that the peer does not have"
+                    + (diverged == Evidence.UNKNOWN
+                            ? ", and the kernel log cannot tell whether the replicas have diverged"
+                            : "")
+                    + "; run on both appliances: drbdadm adjust " + resource;
         }
         return why.isEmpty() ? Optional.empty() : Optional.of("DRBD resource " + resource + why);
     }
 
-    private static State primary(DrbdFacts facts, DrbdStatus now, String resource, boolean diverged) {
+    private static State primary(DrbdFacts facts, DrbdStatus now, String resource, Evidence diverged) {
         MirrorRecord record = facts.record();
         if (record.role() != Role.PRIMARY) {
             return new State(
@@ -142,7 +145,7 @@ public final class DrbdStates {
         return new State(Role.PRIMARY, Sync.SOLO, now.outOfSync(), why);
     }
 
-    private static State replica(DrbdFacts facts, DrbdStatus now, String resource, boolean diverged) {
+    private static State replica(DrbdFacts facts, DrbdStatus now, String resource, Evidence diverged) {
         MirrorRecord record = facts.record();
         if (now.isInconsistent()) {
             return new State(Role.SECONDARY, Sync.INCONSISTENT, now.outOfSync(), inconsistent(record, now));
@@ -201,10 +204,14 @@ public final class DrbdStates {
                 : state + "; repair the disk, then run: drbdadm attach " + resource;
     }
 
-    private static String standAlone(String resource, boolean diverged) {
-        return diverged
-                ? "DRBD dropped the connection: " + splitBrain(resource)
-                : "DRBD is not connected (StandAlone); if it stays so while both agents run, see dmesg on both appliances";
+    private static String standAlone(String resource, Evidence diverged) {
+        return switch (diverged) {
+            case YES -> "DRBD dropped the connection: " + splitBrain(resource);
+            case NO ->
+                "DRBD is not connected (StandAlone); if it stays so while both agents run, see dmesg on both appliances";
+            case UNKNOWN ->
+                "DRBD is not connected (StandAlone), and the kernel log is unreadable, so the replicas may have diverged; see dmesg on the other appliance";
+        };
     }
 
     private static String splitBrain(String resource) {
