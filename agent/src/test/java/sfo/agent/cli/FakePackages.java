@@ -11,9 +11,13 @@ import sfo.protocol.control.Requests;
 
 /** Accepts every change of a known plugin. */
 final class FakePackages implements PackageOperations {
+    /** Its packages are installed, and yet it is not usable. */
+    private static final String INSTALLED = "ganesha";
+
     @Override
     public CompletionStage<Answer> preview(Action action, String plugin) {
-        List<String> packages = List.copyOf(PluginPackages.of(PluginPackages.named(plugin)));
+        List<String> packages =
+                plugin.equals(INSTALLED) ? List.of() : List.copyOf(PluginPackages.of(PluginPackages.named(plugin)));
         return CompletableFuture.completedFuture(
                 Answer.done("", new Change(action, plugin, packages, List.of(), List.of(), Map.of())));
     }

@@ -35,6 +35,10 @@ class GroupWizardTest {
     @Test
     void createsAGroupFromArgumentsAlone() {
         assertThat(script.types(agent, COMPLETE)).isZero();
+        assertThat(script.err.toString())
+                .as("the summary lists only what differs from the defaults")
+                .contains("fo0")
+                .doesNotContain("nfs3-locks");
         FailoverInterface fo0 = new FailoverInterface(
                 "fo0",
                 List.of(Cidr.parse("10.77.0.101/24")),

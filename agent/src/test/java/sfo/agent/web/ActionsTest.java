@@ -37,6 +37,7 @@ import sfo.agent.monitor.ClusterView;
 import sfo.agent.tls.Secrets;
 import sfo.config.load.Monitoring;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
@@ -134,6 +135,28 @@ class ActionsTest {
         assertThat(history.rows())
                 .extracting(Views.SagaView::kind, Views.SagaView::state)
                 .containsExactly(tuple("dashboard-" + action, "DONE"));
+    }
+
+    @Test
+    void anInstalledPluginHasNothingToConfirmAndSaysWhatItLacks() throws Exception {
+        JsonNode plan = Json.MAPPER.readTree(
+                send(post("plan", OPERATOR, "\"action\": \"plugin-install\", \"plugin\": \"ganesha\""))
+                        .body());
+
+        assertThat(plan.path("outcome").asText()).isEqualTo("NOTHING_TO_DO");
+        assertThat(plan.path("hash").asText()).isEmpty();
+        assertThat(plan.path("text").asText()).contains("It still needs ganesha.nfsd");
+    }
+
+    @Test
+    void aPlanThatCouldNotBeMadeIsNotARefusal() throws Exception {
+        agent.outcome = CompletableFuture.completedFuture(Answer.of(ExitCode.BUSY, "timed out"));
+
+        assertThat(Json.MAPPER
+                        .readTree(send(post("plan", OPERATOR, MOVE)).body())
+                        .path("outcome")
+                        .asText())
+                .isEqualTo("UNKNOWN");
     }
 
     @Test

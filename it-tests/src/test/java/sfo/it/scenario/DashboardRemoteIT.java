@@ -144,6 +144,10 @@ class DashboardRemoteIT extends Scenario {
 
         look("failed-failover", "critical", "The step \"Start 1 SMB share\" failed", b);
         browser.awaitText(".step[data-state=failed]", "Start 1 SMB share");
+        open(b, "history");
+        browser.click("input[type=search]");
+        browser.press("group:demo");
+        browser.awaitText(".page", "Rolled back", "sfo maintenance on a");
         open(b, "charts");
         browser.awaitText(".marks", "Failed failover to b");
         assertThat(browser.text(".marks")).doesNotContain("Failover to b");

@@ -203,6 +203,8 @@ class DashboardStorageIT extends Scenario {
         for (String link : List.of("team/out", "data/records", "data/root")) {
             b.sfo.expect(4, "share create demo linked --smb --accept-exposure --create-directories --path " + link);
         }
+        String odd = "cd " + TANK + "/data; names=\"$(printf 'caf\\351 .sfo Re\\314\\201sume\\314\\201')\"; ";
+        a.sh(odd + "for name in $names; do echo old >$name; done");
         visit("snapshots", "Take a snapshot");
         submit("[data-action=snapshot-create]", "monday");
         confirm("sfo snapshot create demo/tank monday", "");
@@ -225,6 +227,15 @@ class DashboardStorageIT extends Scenario {
         assertThat(smb(PASSWORD, "get \"old letter\" -").out()).isEqualTo(HostFiles.LETTER);
         browser.evaluate("history.back()");
         until("Back returns to the parent directory", () -> browser.count("[aria-label='Open team']") == 1);
+
+        a.sh(odd + "rm $names");
+        press("[aria-label='Open data']");
+        for (String name : List.of("caf\\\\xE9", ".sfo")) {
+            submit("[aria-label='Restore: data/" + name + "']", "");
+            confirm("1 to restore", "");
+        }
+        b.sfo.must("snapshot restore demo/tank monday -y --path data/Résumé");
+        assertThat(a.sh(odd + "cat $names")).isEqualTo("old\n".repeat(3));
         assertThat(smb(PASSWORD, "get letter -").out()).isEqualTo(HostFiles.LETTER);
     }
 

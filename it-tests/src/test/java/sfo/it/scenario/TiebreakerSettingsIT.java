@@ -85,6 +85,11 @@ class TiebreakerSettingsIT extends Scenario {
         cluster.awaitReady(a);
         strict.changePassword("another");
         holdsFor(Duration.ofSeconds(30), "the account is not locked", () -> !strict.isLocked());
+        a.sfo.await(
+                "the status has the command that sets the password",
+                status -> status.group()
+                        .toString()
+                        .matches(".*run: sfo group set demo --tiebreaker smb://\\S+ --tiebreaker-credentials FILE.*"));
         SecretFile.write(strict.credentials(), "username=sfo\npassword=another\n");
         a.sfo.must(SET + strict.options("sfo"));
         cluster.awaitReady(a);
