@@ -2,6 +2,8 @@ package sfo.agent.rules.member.isolation;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Isolation;
@@ -39,6 +41,10 @@ public final class IsolationMachine {
      * the hellos time to find a higher claim.
      */
     private static final int PROBES_TO_CONTINUE = 4;
+
+    /** A mirror that could not be inspected may be replicating. */
+    private static final Set<MirrorState.Sync> MAY_CONTINUE_ALONE =
+            Set.of(MirrorState.Sync.REPLICATING, MirrorState.Sync.BLOCKED, MirrorState.Sync.FAILED);
 
     private static final String CUT_OFF = "reaches neither another appliance of the group nor a ping target";
 
@@ -101,7 +107,7 @@ public final class IsolationMachine {
         if (!context.exists()) {
             return;
         }
-        boolean contact = found.pingTarget() || found.voter() || hearsVoter();
+        boolean contact = found.pingTarget() || found.voter() || recentContact().isPresent();
         switch (memory.state()) {
             case UNWATCHED -> {
                 if (found.pingTarget()) {
@@ -147,14 +153,15 @@ public final class IsolationMachine {
                 context.definition(), memory.state() == Isolation.PAUSED && memory.isInEffect()));
     }
 
-    /** Whether a voter's heartbeat has just arrived, and shows that the voter hears this appliance too. */
-    private boolean hearsVoter() {
+    /** When a voter that hears this appliance too was last heard, if that has just happened. */
+    private OptionalLong recentContact() {
         return context.otherVoters().stream()
-                .anyMatch(voter ->
-                        liveness.heartbeat(voter).filter(liveness::isFresh).isPresent()
-                                && liveness.lastMessage(voter)
-                                        .filter(last -> !context.isPast(last.nanos() + RECENT.toNanos()))
-                                        .isPresent());
+                .filter(voter ->
+                        liveness.heartbeat(voter).filter(liveness::isFresh).isPresent())
+                .flatMap(voter -> liveness.lastMessage(voter).stream())
+                .mapToLong(last -> last.nanos())
+                .filter(last -> !context.isPast(last + RECENT.toNanos()))
+                .max();
     }
 
     // --- Handlers for the UNWATCHED state
@@ -176,17 +183,21 @@ public final class IsolationMachine {
     // --- Handlers for the WATCHED state
 
     public void onOverdue() {
-        if (memory.state() == Isolation.WATCHED && applies() && !hearsVoter()) {
-            probe();
+        if (memory.state() == Isolation.WATCHED && applies()) {
+            // Only a heartbeat starts the timer, and another message may have followed the last one.
+            recentContact().ifPresentOrElse(this::expectContactAfter, this::probe);
         }
+    }
+
+    private void expectContactAfter(long last) {
+        context.emit(new MemberEffect.ExpectContact(
+                OVERDUE.minusNanos(context.now().nanos() - last).toMillis()));
     }
 
     private void pauseIfCutOff(boolean contact) {
         int misses = contact || !applies() ? 0 : memory.streak() + 1;
         memory = memory.withProbe(misses, context.now().nanos(), false);
-        boolean mirrors = replicas.replicated()
-                .anyMatch(state ->
-                        state.sync() == MirrorState.Sync.REPLICATING || state.sync() == MirrorState.Sync.BLOCKED);
+        boolean mirrors = replicas.replicated().map(MirrorState::sync).anyMatch(MAY_CONTINUE_ALONE::contains);
         if (misses >= (mirrors ? 1 : PROBES_TO_PAUSE)) {
             enter(Isolation.PAUSED);
             context.warn("group " + context.group() + " is paused: " + context.self() + " " + CUT_OFF);

@@ -48,6 +48,26 @@ class IsolationMachineTest {
     }
 
     @Test
+    void mirrorThatCannotBeInspectedMayContinueAlone() {
+        a.on(new Input.Mirrors(List.of(Sample.side(MirrorState.Sync.FAILED))));
+        probed(TARGET, 1);
+
+        assertThat(probed(NOTHING, 1)).isEqualTo(Isolation.PAUSED);
+    }
+
+    @Test
+    void timerThatFindsRecentContactRunsForTheRestOfTheTime() {
+        probed(TARGET, 1);
+        a.hears(a.standsBy("b"));
+        long overdue = a.effects(MemberEffect.ExpectContact.class).get(0).millis();
+
+        a.at(a.millis + 500).on(new Input.ContactOverdue());
+
+        assertThat(a.effects(MemberEffect.ExpectContact.class))
+                .containsExactly(new MemberEffect.ExpectContact(overdue - 500));
+    }
+
+    @Test
     void oneLostProbePausesNothingWithoutAMirror() {
         probed(TARGET, 1);
         probed(NOTHING, 1);
