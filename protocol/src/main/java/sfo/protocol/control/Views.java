@@ -165,8 +165,7 @@ public final class Views {
     /**
      * One row of the history: an operation or a command.
      *
-     * @param kind {@code failover}, {@code start}, {@code resume}, {@code undo}, {@code move}, {@code handover},
-     *     {@code stop}, {@code drill}, or the name of a command
+     * @param kind "failover", "start", "resume", "undo", "move", "handover", "stop", "drill", or the name of a command
      * @param claim for an undo or a move, the claim that the receiver was offered, if it came to that
      * @param state once the row has ended: {@code DONE}, {@code UNDONE} after a rollback, {@code FAILED},
      *     {@code INTERRUPTED} or {@code NEEDS_ATTENTION}

@@ -230,11 +230,15 @@ public final class Stored {
                 new SurveyMessage.Survey(
                         "b",
                         "s1",
-                        Make.surveyView(
+                        new Views.SurveyView(
                                 "b",
                                 List.of(new Views.NicView(
                                         "eth0", "02:00:00:00:00:01", true, List.of("10.77.0.12/24"), "free")),
-                                List.of(new Views.PluginView("samba", "share", "4.17", true, List.of("smbclient"))))),
+                                List.of(new Views.PluginView("samba", "share", "4.17", true, List.of("smbclient"))),
+                                false,
+                                List.of(),
+                                List.of(),
+                                List.of())),
                 new BackupMessage.Hello("akka://sfo@10.77.0.11:7800/user/agent/backups/to-b"),
                 new BackupMessage.Holds(Optional.of(new BackupMessage.Copy(1, 4, "ab12"))),
                 new BackupMessage.Offer(1, 4, "{}"),
@@ -292,7 +296,10 @@ public final class Stored {
                 new GroupMessage.Propose("b", "files", CLAIM, 4, "m3", Optional.empty()),
                 "survey-message.survey.2",
                 new SurveyMessage.Survey(
-                        "w", "s1", Make.surveyView("w", List.of(), List.of(), true, List.of("a", "b"))));
+                        "w",
+                        "s1",
+                        new Views.SurveyView(
+                                "w", List.of(), List.of(), true, List.of("a", "b"), List.of(), List.of())));
     }
 
     private static Views.SurveyView surveyOfDisks() {
