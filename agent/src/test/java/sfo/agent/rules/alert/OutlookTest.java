@@ -193,9 +193,9 @@ class OutlookTest {
         return random.ints(random.nextInt(3), 0, 4)
                 .distinct()
                 .mapToObj(kind -> new Finding(
-                        Alert.Kind.values()[kind].name(),
+                        List.of(Alert.Kind.values()).get(kind).name(),
                         List.of("files", "files/tank", "a", "webhook chat").get(kind),
-                        Alert.Severity.values()[random.nextInt(3)].name(),
+                        List.of(Alert.Severity.values()).get(random.nextInt(3)).name(),
                         "trouble " + kind,
                         "",
                         "sfo status",

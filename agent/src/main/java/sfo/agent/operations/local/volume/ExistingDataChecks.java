@@ -60,21 +60,20 @@ final class ExistingDataChecks {
             String group, Volume volume, List<String> peers, boolean wipe, Supplier<CompletionStage<Answer>> next) {
         String device = volume.device(access.self());
         return inspect(group, volume.name(), device).thenCompose(inspected -> {
-            if (!(inspected.body().orElse(null) instanceof ExistingData data)) {
+            if (!(inspected.body().orElse(null) instanceof ExistingData)) {
                 return completedFuture(inspected);
             }
             CompletionStage<Optional<Reason>> objection = completedFuture(Optional.empty());
             for (String peer : peers) {
                 objection = objection.thenCompose(
-                        found -> found.isPresent() ? completedFuture(found) : against(peer, group, volume, data, wipe));
+                        found -> found.isPresent() ? completedFuture(found) : against(peer, group, volume, wipe));
             }
             return objection.thenCompose(
                     found -> found.isPresent() ? completedFuture(refused(found.get())) : next.get());
         });
     }
 
-    private CompletionStage<Optional<Reason>> against(
-            String peer, String group, Volume volume, ExistingData data, boolean wipe) {
+    private CompletionStage<Optional<Reason>> against(String peer, String group, Volume volume, boolean wipe) {
         return access.survey(List.of(peer), true, Optional.empty()).thenCompose(surveys -> {
             Optional<Reason> found = ExistingDataRules.against(peer, group, volume.name(), surveys);
             if (found.isPresent() || !wipe) {
