@@ -60,6 +60,8 @@ class DashboardRemoteIT extends Scenario {
         showsMaintenance();
         showsAFailedFailover();
         tellsTwoSnapshotsOfOneNameApart();
+        keepsItsRowsAfterThePowerCut();
+        failsOverDuringADrill();
         assertThat(browser.errors()).isEmpty();
     }
 
@@ -167,6 +169,40 @@ class DashboardRemoteIT extends Scenario {
         browser.awaitText(".dialog .result.ok", "Done");
         assertThat(b.sfo.must("snapshot list demo").json().findValuesAsText("appliance"))
                 .containsExactly("a");
+    }
+
+    private void keepsItsRowsAfterThePowerCut() throws IOException {
+        cluster.failBack(b);
+        cluster.awaitReady(a);
+        open(a, "overview");
+        signIn(tokens.path("readToken").asText());
+        browser.awaitText(".verdict", "demo");
+        look("returned", "ok", "demo", a, b);
+        for (Node member : List.of(a, b)) {
+            open(member, "history");
+            browser.awaitText(".page", "Start of demo", "Undo of demo", "Rolled back");
+            assertThat(browser.text(".page")).as("only the failed failover").containsOnlyOnce("Rolled back");
+        }
+    }
+
+    private void failsOverDuringADrill() throws IOException {
+        b.sh("""
+                printf '#!/bin/sh\\ntouch /run/stalled; exec sleep 600\\n' >/run/slow; chmod +x /run/slow
+                mount --bind /run/slow $(command -v nfs-ls)
+                """);
+        open(b, "overview");
+        start("[data-action=drill]", "stalls");
+        until("the drill stalls", () -> b.succeeds("test -e /run/stalled"));
+        b.sh("umount -l $(command -v nfs-ls)");
+        browser.click(".dialog footer button");
+        a.cutPower();
+        b.sfo.awaitDryRun("failover demo");
+
+        start(".verdict [data-action=failover]", "power cut");
+
+        browser.awaitText(".dialog .result.ok", "Done");
+        open(b, "history");
+        browser.awaitText(".page", "Interrupted");
     }
 
     /** Checks the banner of each member, and saves a picture of every page. */
