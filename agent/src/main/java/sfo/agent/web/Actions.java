@@ -206,7 +206,6 @@ public final class Actions {
                         answer.problem().flatMap(problem -> Field.blamed(form.fields(), action.values(), problem)))
                 .map(Field::key);
         Outcome outcome = switch (answer.exit()) {
-            case DONE -> Outcome.NOTHING_TO_DO;
             case USAGE, REFUSED, ROLLED_BACK -> Outcome.REFUSED;
             default -> Outcome.UNKNOWN;
         };
@@ -227,9 +226,7 @@ public final class Actions {
      */
     private Plan plan(Action action, CapturedCommand rehearsal) {
         Answer answer = rehearsal.answer();
-        if (answer.exit() != ExitCode.DONE
-                || (answer.body().orElse(null) instanceof PackageOperations.Change change
-                        && change.packages().isEmpty())) {
+        if (answer.exit() != ExitCode.DONE) {
             return notReady(action.command(), rehearsal.output(), answer, action);
         }
         Object steps = action.storage().isPresent()
@@ -251,11 +248,14 @@ public final class Actions {
                         .map(Views.GroupView::definition)
                         .noneMatch(group -> group.name().equals(action.group())
                                 && group.lease().isPresent());
+        // Such a plan still has a hash, so that a script can confirm it whether or not the plugin is installed.
+        boolean idle = answer.body().orElse(null) instanceof PackageOperations.Change change
+                && change.packages().isEmpty();
         return new Plan(
                 action.command(),
                 rehearsal.output(),
                 hash,
-                Outcome.READY,
+                idle ? Outcome.NOTHING_TO_DO : Outcome.READY,
                 answer.reasons(),
                 Optional.empty(),
                 Optional.empty(),

@@ -144,7 +144,9 @@ class ActionsTest {
                         .body());
 
         assertThat(plan.path("outcome").asText()).isEqualTo("NOTHING_TO_DO");
-        assertThat(plan.path("hash").asText()).isEmpty();
+        assertThat(plan.path("hash").asText())
+                .as("a script may still confirm it")
+                .isNotEmpty();
         assertThat(plan.path("text").asText()).contains("It still needs ganesha.nfsd");
     }
 
