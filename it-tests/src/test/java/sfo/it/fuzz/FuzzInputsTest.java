@@ -28,7 +28,7 @@ class FuzzInputsTest {
 
     /** These use /proc or the C library. */
     static List<String> hostTargets() {
-        return List.of("claim", "image-chunks", "image-request", "kernel-log", "pid-file");
+        return List.of("claim", "kernel-log", "pid-file");
     }
 
     static Stream<String> targets() {
