@@ -20,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -28,6 +29,7 @@ import sfo.agent.history.History;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.operations.AlertOperations;
+import sfo.agent.operations.AlertOperations.Delivery;
 import sfo.agent.operations.MonitoringOperations;
 import sfo.agent.rules.alert.Alert;
 import sfo.agent.rules.alert.AlertRules;
@@ -40,6 +42,7 @@ import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Exec;
 import sfo.protocol.peer.Finding;
+import sfo.protocol.peer.MemberNews;
 import sfo.protocol.peer.SharedSettings;
 
 /**
@@ -84,7 +87,11 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         this.rules = new AlertRules(
                 monitoring.volumeFullPercent(), settings.backups().every());
         this.file = new AlertFile(settings.data().resolve("alerts.json"));
-        this.peers = new NewsExchange(settings, history);
+        this.peers = new NewsExchange(
+                settings.peers().stream()
+                        .filter(peer -> !peer.witness() && !settings.witness())
+                        .toList(),
+                history);
     }
 
     /** Where the other members ask for this appliance's alerts and history. */
@@ -95,7 +102,10 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     /** Begins to collect the other members' alerts and history. */
     public void follow(HelloClient client) {
         long millis = NewsExchange.INTERVAL.toMillis();
-        var _ = clock.scheduleWithFixedDelay(() -> peers.ask(client), millis, millis, TimeUnit.MILLISECONDS);
+        NewsExchange.Source source = (peer, request) -> client.post(peer, MemberNews.PATH, request, MemberNews.class);
+        Predicate<String> isUp =
+                name -> latest.filter(seen -> AlertRules.isUp(seen, name)).isPresent();
+        var _ = clock.scheduleWithFixedDelay(() -> peers.ask(source, isUp), millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -190,6 +200,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         }
         List<Alert> all = new ArrayList<>(holding);
         all.addAll(faults.values());
+        all.addAll(peers.failures());
         deliveries().stream()
                 .filter(last -> !last.error().isEmpty())
                 .forEach(last -> all.add(AlertRules.channelFailed(last.channel(), last.error())));

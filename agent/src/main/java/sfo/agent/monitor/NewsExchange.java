@@ -9,12 +9,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import sfo.agent.history.History;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.PeerEndpoint;
+import sfo.agent.rules.alert.Alert;
+import sfo.agent.rules.alert.AlertRules;
 import sfo.config.load.Settings;
 import sfo.protocol.peer.Finding;
 import sfo.protocol.peer.MemberNews;
@@ -25,19 +26,21 @@ import sfo.protocol.peer.MemberNews;
  */
 final class NewsExchange {
     static final Duration INTERVAL = Duration.ofSeconds(5);
-    private static final Logger LOG = LoggerFactory.getLogger(NewsExchange.class);
 
     private final List<Settings.Peer> peers;
     private final History history;
     private final Map<String, List<Finding>> received = new ConcurrentSkipListMap<>();
     private final Map<String, MemberNews.Position> positions = new ConcurrentHashMap<>();
+    private final Map<String, Alert> failures = new ConcurrentSkipListMap<>();
     private final Set<String> asking = ConcurrentHashMap.newKeySet();
 
-    NewsExchange(Settings settings, History history) {
+    interface Source {
+        CompletionStage<MemberNews> ask(Settings.Peer peer, MemberNews.Request request);
+    }
+
+    NewsExchange(List<Settings.Peer> peers, History history) {
+        this.peers = peers;
         this.history = history;
-        peers = settings.peers().stream()
-                .filter(peer -> !peer.witness() && !settings.witness())
-                .toList();
     }
 
     PeerEndpoint<MemberNews.Request> endpoint(Supplier<List<Finding>> own) {
@@ -50,15 +53,23 @@ final class NewsExchange {
         });
     }
 
-    /** Does not wait. The findings of a peer that does not answer are dropped, because its silence raises its own. */
-    void ask(HelloClient client) {
+    /**
+     * Does not wait. A peer that does not answer keeps its last findings while it is up. Once it is down, its silence
+     * raises its own.
+     */
+    void ask(Source client, Predicate<String> isUp) {
         for (Settings.Peer peer : peers) {
             String name = peer.appliance();
             if (asking.add(name)) {
                 var _ = fetch(client, peer).whenComplete((_, error) -> {
-                    if (error != null) {
-                        LOG.debug("No news from {}: {}", name, HelloClient.describe(error));
+                    if (error == null) {
+                        failures.remove(name);
+                    } else if (!isUp.test(name) || error.getCause() instanceof PeerEndpoint.Unknown) {
+                        // The previous release has no such endpoint.
+                        failures.remove(name);
                         received.remove(name);
+                    } else {
+                        failures.put(name, AlertRules.newsFailed(name, HelloClient.describe(error)));
                     }
                     asking.remove(name);
                 });
@@ -66,10 +77,15 @@ final class NewsExchange {
         }
     }
 
-    private CompletionStage<Boolean> fetch(HelloClient client, Settings.Peer peer) {
+    /** An alert for each peer that is up, but whose own alerts are unknown. */
+    List<Alert> failures() {
+        return List.copyOf(failures.values());
+    }
+
+    private CompletionStage<Boolean> fetch(Source client, Settings.Peer peer) {
         String name = peer.appliance();
         MemberNews.Request request = new MemberNews.Request(Optional.ofNullable(positions.get(name)));
-        return client.post(peer, MemberNews.PATH, request, MemberNews.class).thenCompose(news -> {
+        return client.ask(peer, request).thenCompose(news -> {
             received.put(name, List.copyOf(news.findings()));
             history.add(news.history());
             news.next().ifPresent(next -> positions.put(name, next));

@@ -508,6 +508,23 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 channel.startsWith("heartbeat ") ? "sfo alert set -h" : "sfo alert test");
     }
 
+    public static boolean isUp(Observation seen, String appliance) {
+        return !seen.down().contains(appliance)
+                && seen.status().members().stream()
+                        .anyMatch(member -> member.appliance().equals(appliance)
+                                && member.state().equals("up"));
+    }
+
+    public static Alert newsFailed(String member, String why) {
+        return new Alert(
+                Kind.MONITORING_FAILED,
+                "alerts of " + member,
+                Severity.WARNING,
+                "the alerts of " + member + " are unknown",
+                "Its agent is up, but the last request failed: " + why + ". Run the command on " + member + ".",
+                "sfo alert list");
+    }
+
     public static Alert monitoringFailed(String self, String why) {
         return new Alert(
                 Kind.MONITORING_FAILED,
