@@ -30,6 +30,7 @@ import sfo.protocol.peer.MemberNews.Position;
 public final class History implements AutoCloseable {
     static final int KEPT = 1000;
     public static final int PAGE = 50;
+    private static final int VERSION = 1;
     private static final long LEFT_FREE = 8 << 20;
     private static final Logger LOG = LoggerFactory.getLogger(History.class);
 
@@ -53,6 +54,9 @@ public final class History implements AutoCloseable {
 
     private long count;
 
+    /** Whether the file may have rows that were not read. It is then renamed instead of replaced. */
+    private volatile boolean unreadable;
+
     /** Newest first. */
     private volatile List<SagaView> rows = List.of();
 
@@ -62,9 +66,14 @@ public final class History implements AutoCloseable {
         file = data.resolve("history.json");
         try {
             if (Files.exists(file)) {
-                merge(Json.read(Files.readString(file), Stored.class).rows());
+                Stored stored = Json.read(Files.readString(file), Stored.class);
+                if (stored.version() != VERSION) {
+                    throw new IOException("its version is " + stored.version() + "; expected " + VERSION);
+                }
+                merge(stored.rows());
             }
         } catch (IOException | RuntimeException e) {
+            unreadable = true;
             LOG.warn("Cannot read {}; using the other members' history: {}", file, e.toString());
         }
     }
@@ -143,9 +152,13 @@ public final class History implements AutoCloseable {
     private void write(List<SagaView> all) {
         try {
             if (all.equals(rows)) {
-                byte[] content = Json.bytes(new Stored(1, all));
+                byte[] content = Json.bytes(new Stored(VERSION, all));
                 if (Files.getFileStore(data).getUsableSpace() - content.length < LEFT_FREE) {
                     throw new IOException("the disk is nearly full, and the journal needs what is left");
+                }
+                if (unreadable) {
+                    Files.move(file, data.resolve("history." + run + ".unreadable"));
+                    unreadable = false;
                 }
                 Durable.write(file, content);
             }

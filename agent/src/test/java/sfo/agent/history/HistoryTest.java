@@ -9,8 +9,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.protocol.control.Views.SagaView;
 import sfo.protocol.model.Claim;
 import sfo.protocol.peer.MemberNews.Position;
@@ -33,14 +37,19 @@ class HistoryTest {
         }
     }
 
-    @Test
-    void aDamagedFileIsReplacedByThePeersRows(@TempDir Path data) throws IOException {
-        Files.writeString(data.resolve("history.json"), "{\"version\": 1, \"rows\": [{\"id");
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"version\": 1, \"rows\": [{\"id", "{\"version\": 2, \"rows\": []}"})
+    void anUnreadableFileIsKeptBesideThePeersRows(String content, @TempDir Path data) throws IOException {
+        Files.writeString(data.resolve("history.json"), content);
         try (History log = new History("a", data)) {
             log.add(rows("b", 1));
         }
-        try (History restarted = new History("a", data)) {
+        try (History restarted = new History("a", data);
+                Stream<Path> files = Files.list(data)) {
             assertThat(restarted.rows()).containsExactly(row("b", 0));
+            assertThat(files.filter(file -> file.toString().endsWith(".unreadable")))
+                    .singleElement(InstanceOfAssertFactories.PATH)
+                    .hasContent(content);
         }
     }
 
