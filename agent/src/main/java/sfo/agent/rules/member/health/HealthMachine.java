@@ -228,17 +228,7 @@ public final class HealthMachine {
         long now = context.now().nanos();
         Duration age = Duration.ofNanos(now - current().seenAt().getOrDefault(fault.resource(), now));
         Ladder.Rung rung = Ladder.rung(fault, age, repairs(fault));
-        return rung == Ladder.Rung.REPAIR && (repairNeedsVote(fault) || repairCutsHoldShort(fault, age))
-                ? Ladder.Rung.WAIT
-                : rung;
-    }
-
-    /**
-     * Whether restarting the storage daemon now would end the write hold early. The new daemon writes without its replica.
-     * Without the replica vote, an automatic failover assumes that no such write happens during the hold (I4).
-     */
-    private boolean repairCutsHoldShort(Fault fault, Duration age) {
-        return fault.kind() == Fault.Kind.DAEMON && age.compareTo(replicas.writeHold()) < 0;
+        return rung == Ladder.Rung.REPAIR && repairNeedsVote(fault) ? Ladder.Rung.WAIT : rung;
     }
 
     /** Whether a volume holds its writes for the replica vote. Whatever uses that volume then waits too. */

@@ -1,6 +1,5 @@
 package sfo.agent.rules.member.replication;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +16,6 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
-import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /**
@@ -106,29 +104,6 @@ public final class LocalReplicas {
                 || (areLossTimesTrustworthy(probedAt) && !context.now().isShuttingDown());
     }
 
-    /**
-     * How long this appliance must wait before it writes without a replica that the standby considers up to date. Zero
-     * unless the automatic failover of a standby that runs 0.3.0 or earlier may rely on timing (ADR 0009).
-     */
-    public Duration writeHold() {
-        boolean automatic = context.journal()
-                .definition()
-                .filter(group -> group.autoFailover().isPresent()
-                        && !group.mirroredVolumes().isEmpty())
-                .isPresent();
-        return automatic && (!context.journal().replicas().enforced() || isVoteStarting())
-                ? Timings.WRITE_HOLD
-                : Duration.ZERO;
-    }
-
-    /** Whether the other voters may not know yet that the vote applies, while a link does not hold writes for it. */
-    private boolean isVoteStarting() {
-        return context.isActive()
-                && context.journal().replicas().isOutdated()
-                && !context.journal().replicasSettled()
-                && replicated().anyMatch(state -> state.has(MirrorState.Hold.OFF) || state.has(MirrorState.Hold.STALE));
-    }
-
     /** Returns whether a replica has just lost its primary. */
     public boolean onStates(List<MirrorState> states) {
         boolean lost = states.stream().anyMatch(state -> state.sync() == Sync.LOST && !states().contains(state));
@@ -159,16 +134,14 @@ public final class LocalReplicas {
 
     /**
      * Stops each mirror that is waiting to be disabled, once all other members have acknowledged a heartbeat that
-     * announced the stop, or after a timeout. The timeout outlasts the write hold, because a silent standby may be
-     * taking over.
+     * announced the stop, or after a timeout.
      */
     public void stopAnnounced() {
         List<ReplicaMemory.Stopping> waiting = new ArrayList<>();
         for (ReplicaMemory.Stopping stopping : memory.stopping()) {
             Set<String> told = liveness.selfAnd(beat -> liveness.acknowledges(beat, stopping.since()));
             if (told.containsAll(context.otherMembers())
-                    || context.isPast(stopping.since()
-                            + CurrentOperation.PEER_TIMEOUT.plus(writeHold()).toNanos())) {
+                    || context.isPast(stopping.since() + CurrentOperation.PEER_TIMEOUT.toNanos())) {
                 context.emit(stopping.effect());
             } else {
                 waiting.add(stopping);
@@ -210,10 +183,7 @@ public final class LocalReplicas {
                 state.detail());
     }
 
-    /** A blocked mirror counts if the write hold applies, because stopping it releases the waiting writes at once. */
-    private boolean isMirroring(MirrorState state) {
-        return state.role() == Role.PRIMARY
-                && (state.sync() == Sync.REPLICATING
-                        || (state.sync() == Sync.BLOCKED && !writeHold().isZero()));
+    private static boolean isMirroring(MirrorState state) {
+        return state.role() == Role.PRIMARY && state.sync() == Sync.REPLICATING;
     }
 }

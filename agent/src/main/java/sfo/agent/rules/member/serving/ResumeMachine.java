@@ -52,7 +52,7 @@ public final class ResumeMachine {
                     ResumeState.class)
             .ignore(ResumeState.AskingPeers.class)
             .on(ResumeState.AwaitingVote.class, (machine, state) -> machine.pollVote())
-            .on(ResumeState.AwaitingHold.class, (machine, state) -> machine.pollHold())
+            .on(ResumeState.AwaitingProgress.class, (machine, state) -> machine.askPeers())
             .on(ResumeState.AwaitingConfirmation.class, ResumeMachine::pollConfirmation)
             .on(ResumeState.Unpausing.class, (machine, state) -> machine.pollPause())
             .on(ResumeState.Stopping.class, ResumeMachine::pollRestart)
@@ -222,7 +222,6 @@ public final class ResumeMachine {
                 || context.journal().openOperation().isPresent()
                 || !context.ownsClaim()
                 || context.isActive()
-                || isHeld()
                 || health.mustNotResume()
                 || !health.areCopiesCurrent()
                 || (!vote.mayWriteAlone() && !health.knowsVolumes())) {
@@ -285,8 +284,8 @@ public final class ResumeMachine {
         } else if (context.isActive()) {
             operation.enterAndWait(new ResumeState.Unpausing());
             pollPause();
-        } else if (isHeld() || health.awaitsProgress(isNew() ? answers.claims().keySet() : Set.of())) {
-            operation.enter(new ResumeState.AwaitingHold());
+        } else if (health.awaitsProgress(isNew() ? answers.claims().keySet() : Set.of())) {
+            operation.enter(new ResumeState.AwaitingProgress());
         } else if (refusesOutdated(request)) {
             refuseOutdated();
         } else if (!awaitsVote(request)) {
@@ -409,23 +408,6 @@ public final class ResumeMachine {
         }
     }
 
-    // --- Handlers for the AwaitingHold state
-
-    private void pollHold() {
-        if (!isHeld()) {
-            askPeers();
-        }
-    }
-
-    /**
-     * Whether the write hold is still running. A resume serves the volumes without their replicas, so it must first
-     * wait as long as a running primary holds writes after losing its replica (ADR 0009).
-     */
-    private boolean isHeld() {
-        Duration hold = replicas.writeHold();
-        return !hold.isZero() && !context.isPast(memory.idleSince() + hold.toNanos());
-    }
-
     // --- Handlers for the AwaitingConfirmation state
 
     /** Serves again unless another appliance has claimed the group. The operator is answered afterwards (I2). */
@@ -443,7 +425,7 @@ public final class ResumeMachine {
             return;
         }
         vote.outdate();
-        if (lease.isBound() || isHeld() || !vote.mayWriteAlone() || !health.areCopiesCurrent()) {
+        if (lease.isBound() || !vote.mayWriteAlone() || !health.areCopiesCurrent()) {
             // Wait for confirmation, because a voter that knows only the former claim may have taken over by now.
             operation.enterAndWait(new ResumeState.AwaitingConfirmation(why));
         } else {
@@ -452,7 +434,7 @@ public final class ResumeMachine {
     }
 
     private void pollConfirmation(ResumeState.AwaitingConfirmation state) {
-        if (operation.hasWaited(CONFIRMATION_TIMEOUT.plus(replicas.writeHold()))) {
+        if (operation.hasWaited(CONFIRMATION_TIMEOUT)) {
             operation.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
                     "the " + operation.get().request().word() + " failed: " + state.failure() + ". Because of "
@@ -477,14 +459,14 @@ public final class ResumeMachine {
         return restarts;
     }
 
-    /** Starts the resources again once they are released and the write hold has passed. */
+    /** Starts the resources again once they are released . */
     private void pollRestart(ResumeState.Stopping state) {
         if (!context.servesNothing()) {
             return;
         }
         if (!context.ownsClaim()) {
             operation.finish(Answers.wrongAppliance(context, "resume"));
-        } else if (!isHeld()) {
+        } else {
             OperatorRequest.Resume request =
                     operation.request(OperatorRequest.Resume.class).orElseThrow();
             sagas.skip(request.skip());

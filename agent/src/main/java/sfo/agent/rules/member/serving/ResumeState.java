@@ -14,17 +14,14 @@ public sealed interface ResumeState extends Stage {
     /** The resources are running, but clients wait for the lease, for held writes or for contact. */
     record Unpausing() implements ResumeState {}
 
-    /**
-     * Waiting for the write hold period, counted from when this appliance stopped serving. Applies only without the
-     * replica vote.
-     */
-    record AwaitingHold() implements ResumeState {}
+    /** Waiting to learn whether the local copies are current. */
+    record AwaitingProgress() implements ResumeState {}
 
     /** After a failed handover, a majority must confirm the claim. */
     record AwaitingConfirmation(String failure) implements ResumeState {}
 
     /**
-     * The resources are being released, to be started again after the write hold, if one applies.
+     * The resources are being released, to be started again.
      *
      * @param suspect the volumes whose file systems have errors
      */
