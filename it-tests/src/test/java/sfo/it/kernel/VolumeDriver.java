@@ -16,6 +16,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.drbd.DrbdMirror;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.fs.FileSystemMount;
 import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.qemu.QemuMirror;
@@ -88,7 +89,10 @@ final class VolumeDriver {
             mirror = new SharedDisk(records, appliance, exec);
             mounts = new FileSystemMount(exec, (group, on) -> SharedDisk.device(on));
         } else {
-            DrbdMirror drbd = new DrbdMirror(records, appliance, exec);
+            DrbdMirror drbd = new DrbdMirror(
+                    new DrbdFiles("a", Map::of, 0, false, records, records, records, Path.of("/proc/drbd")),
+                    appliance,
+                    exec);
             mirror = drbd;
             mounts = new FileSystemMount(
                     exec, (group, on) -> drbd.disk(group, on.name()).orElseThrow());

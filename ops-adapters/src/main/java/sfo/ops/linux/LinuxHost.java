@@ -87,8 +87,8 @@ import sfo.ops.snapshot.RestoreLog;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
-import sfo.ops.volume.drbd.DrbdFiles;
 import sfo.ops.volume.drbd.DrbdMirror;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.fs.BusyMounts;
 import sfo.ops.volume.fs.FileSystemCheck;
 import sfo.ops.volume.fs.FileSystemMount;
@@ -169,8 +169,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
                 settings.run().resolve("mirror"),
                 storage,
                 exec);
-        drbd = new DrbdMirror(
-                settings.data().resolve("drbd"), settings.mirrorAddress(), exec, Optional.of(DrbdFiles.of(settings)));
+        drbd = new DrbdMirror(DrbdFiles.of(settings), settings.mirrorAddress(), exec);
         snapshots =
                 new SnapshotMirror(settings.data().resolve("snapshots"), storage, keys, settings.snapshotEvery(), exec);
         mirror = new VolumeBackEnds(

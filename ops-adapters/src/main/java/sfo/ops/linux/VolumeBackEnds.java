@@ -14,18 +14,19 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.IoCounters;
 import sfo.ops.volume.BlockStat;
+import sfo.ops.volume.Comparison.LocalCopy;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.Mirror.OtherSide;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.ResyncGate;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.disk.DeviceHealth;
 import sfo.ops.volume.disk.ErrorCounters;
 import sfo.ops.volume.disk.FlushSpeed;
-import sfo.ops.volume.drbd.DrbdGrowth;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.FileSystemGrowth;
 import sfo.ops.volume.qemu.QemuGrowth;
@@ -75,7 +76,7 @@ public final class VolumeBackEnds implements Mirror {
         this.growth = new VolumeGrowth(
                 growing,
                 ownGrowth,
-                volume -> backEnd(volume).growth(),
+                (group, volume) -> backEnd(volume).growth().apply(group),
                 new FileSystemGrowth(exec, this::disk, mountPoints));
         this.conversion = new EngineConversion(own.appliance(), own, drbd);
         this.own = own;
@@ -89,13 +90,13 @@ public final class VolumeBackEnds implements Mirror {
      *
      * @param disk returns the path of the volume while it is primary, given the group's name
      */
-    private record BackEnd(Mirror mirror, Function<String, Path> disk, DeviceGrowth growth) {}
+    private record BackEnd(Mirror mirror, Function<String, Path> disk, Function<String, DeviceGrowth> growth) {}
 
     private BackEnd backEnd(Volume volume) {
         return volume.kind().accept(new VolumeKind.Visitor<>() {
             @Override
             public BackEnd builtIn(VolumeKind.BuiltIn kind) {
-                return new BackEnd(own, group -> own.disk(group, volume.name()), ownGrowth);
+                return new BackEnd(own, group -> own.disk(group, volume.name()), _ -> ownGrowth);
             }
 
             @Override
@@ -103,7 +104,7 @@ public final class VolumeBackEnds implements Mirror {
                 return new BackEnd(
                         drbd,
                         group -> drbd.disk(group, volume.name()).orElseGet(() -> own.disk(group, volume.name())),
-                        new DrbdGrowth(drbd, exec));
+                        group -> drbd.growth(group, volume));
             }
 
             @Override
@@ -111,7 +112,7 @@ public final class VolumeBackEnds implements Mirror {
                 return new BackEnd(
                         shared,
                         group -> SharedDisk.device(volume),
-                        (group, grown, call) -> SharedDiskSize.check(grown));
+                        _ -> (group, grown, call) -> SharedDiskSize.check(grown));
             }
 
             @Override
@@ -125,7 +126,7 @@ public final class VolumeBackEnds implements Mirror {
             }
 
             private BackEnd bySnapshots() {
-                return new BackEnd(snapshots, group -> snapshots.path(group, volume), (group, grown, call) -> {
+                return new BackEnd(snapshots, group -> snapshots.path(group, volume), _ -> (group, grown, call) -> {
                     throw new HostException("volume " + grown.name() + " has no size of its own");
                 });
             }
@@ -181,14 +182,14 @@ public final class VolumeBackEnds implements Mirror {
     /** See {@link PointInTimeCopy.Factory}. */
     public PointInTimeCopy copy(String group, Volume volume, Path scratch, Path run) {
         return volume.managedDrbd().isPresent()
-                ? drbd.copy(group, volume, scratch, run)
+                ? drbd.copy(group, volume, false, scratch, run)
                 : new ReplicaCopy(own, group, volume, scratch, run);
     }
 
     /** Like {@link #copy}, for a volume that is served here. */
     public PointInTimeCopy copyOfPrimary(String group, Volume volume, Path scratch, Path run) {
         return volume.managedDrbd().isPresent()
-                ? drbd.copyOfPrimary(group, volume, scratch, run)
+                ? drbd.copy(group, volume, true, scratch, run)
                 : ReplicaCopy.ofPrimary(own, group, volume, scratch, run);
     }
 

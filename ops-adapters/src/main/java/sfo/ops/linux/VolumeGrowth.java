@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
@@ -17,6 +17,7 @@ import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.fs.FileSystemGrowth;
 import sfo.ops.volume.qemu.QemuGrowth;
+import sfo.ops.volume.repair.Replica;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -29,12 +30,15 @@ import sfo.protocol.model.Volume;
 final class VolumeGrowth implements Growth {
     private final Path directory;
     private final QemuGrowth builtIn;
-    private final Function<Volume, DeviceGrowth> devices;
+    private final BiFunction<String, Volume, DeviceGrowth> devices;
     private final FileSystemGrowth fileSystems;
     private final Map<Path, String> failures = new ConcurrentHashMap<>();
 
     VolumeGrowth(
-            Path directory, QemuGrowth builtIn, Function<Volume, DeviceGrowth> devices, FileSystemGrowth fileSystems) {
+            Path directory,
+            QemuGrowth builtIn,
+            BiFunction<String, Volume, DeviceGrowth> devices,
+            FileSystemGrowth fileSystems) {
         this.directory = directory;
         this.builtIn = builtIn;
         this.devices = devices;
@@ -43,13 +47,13 @@ final class VolumeGrowth implements Growth {
 
     @Override
     public void check(String group, Volume volume, Call call) throws HostException {
-        devices.apply(volume).check(group, volume, call);
+        devices.apply(group, volume).check(group, volume, call);
         fileSystems.check(group, volume);
     }
 
     @Override
     public void prepare(String group, Volume volume, Call call) throws HostException {
-        devices.apply(volume).prepare(group, volume, prepared(group, volume), call);
+        devices.apply(group, volume).prepare(group, volume, prepared(group, volume), call);
         Path file = file(group, volume);
         try {
             Durable.write(file, Long.toString(volume.bytes()).getBytes(StandardCharsets.US_ASCII));
@@ -67,7 +71,7 @@ final class VolumeGrowth implements Growth {
     @Override
     public void finish(String group, Volume volume, Replica replica, Call call) throws HostException {
         try {
-            devices.apply(volume).resize(group, volume, replica, call);
+            devices.apply(group, volume).resize(group, volume, replica, call);
             fileSystems.grow(group, volume, call);
             forget(group, volume);
         } catch (HostException e) {

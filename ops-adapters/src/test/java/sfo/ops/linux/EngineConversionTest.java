@@ -12,8 +12,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Samples;
 import sfo.ops.Sandbox;
-import sfo.ops.volume.drbd.DrbdFiles;
 import sfo.ops.volume.drbd.DrbdMirror;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.qemu.MirrorPair;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState.Sync;
@@ -52,7 +52,7 @@ class EngineConversionTest extends Sandbox {
                 dir.resolve("etc"),
                 dir.resolve("run"),
                 dir.resolve("driver"));
-        DrbdMirror drbd = new DrbdMirror(files.data(), "a", EXEC, Optional.of(files));
+        DrbdMirror drbd = new DrbdMirror(files, "a", EXEC);
         drbd.close(); // Stop the watcher, which would query the kernel.
         drbd.drbdProvider().secret(GROUP, converted);
         EngineConversion conversion = new EngineConversion("a", a.mirror, drbd);

@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.drbd.DrbdExecutor;
 import sfo.ops.volume.drbd.rules.Command;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
@@ -15,10 +14,11 @@ import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.Gating;
-import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Observation;
 import sfo.ops.volume.drbd.rules.Rule;
+import sfo.ops.volume.engine.Executor;
 import sfo.ops.volume.state.Evidence;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState.Role;
@@ -26,7 +26,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /** One appliance: its agent, its data directory and its resource. */
-final class Member implements DrbdExecutor.Host {
+final class Member implements Executor.Host<DrbdFacts, Command> {
     static final Volume VOLUME = new Volume(
                     "tank",
                     1 << 30,
@@ -103,7 +103,7 @@ final class Member implements DrbdExecutor.Host {
     /** Returns whether the rule and its commands succeeded. */
     boolean apply(Rule rule) {
         try {
-            DrbdExecutor.run(this, engine.variant().apply(rule), facts());
+            Executor.run(this, engine.variant().apply(rule), facts());
             return true;
         } catch (HostException refused) {
             return false;
@@ -118,8 +118,8 @@ final class Member implements DrbdExecutor.Host {
         }
         if (state == null || !resource.up || !isObserved(facts)) {
             try {
-                DrbdExecutor.run(this, engine.variant().apply(new Gating(false)), facts);
-                observed = DrbdExecutor.run(this, engine.variant().apply(new Observation()), facts());
+                Executor.run(this, engine.variant().apply(new Gating(false)), facts);
+                observed = Executor.run(this, engine.variant().apply(new Observation()), facts());
             } catch (HostException e) {
                 throw new AssertionError("an observation failed", e);
             }
@@ -146,8 +146,8 @@ final class Member implements DrbdExecutor.Host {
     }
 
     @Override
-    public Evidence wroteAlone(DrbdFacts facts) {
-        return resource.wroteAlone();
+    public DrbdFacts withMetadata(DrbdFacts facts) {
+        return facts.withWroteAlone(resource.wroteAlone());
     }
 
     @Override
@@ -167,12 +167,12 @@ final class Member implements DrbdExecutor.Host {
     }
 
     @Override
-    public void run(Command command, DrbdFacts facts) throws HostException {
+    public void run(Command command, DrbdFacts facts, MirrorRecord goal) throws HostException {
         switch (command) {
             case START -> resource.start();
             case START_OR_STOP, REATTACH -> restart();
             case REQUIRE_OWN_DISK, REQUIRE_UNUSED, PAIR, KEEP_OLDER_COPY, ENABLE_HOLD -> {}
-            case RESTORE_OLDER_COPY -> throw new AssertionError("the model has no older copy");
+
             case CONNECT -> {
                 if (!resource.up) {
                     restart();
@@ -195,6 +195,7 @@ final class Member implements DrbdExecutor.Host {
             case PAUSE_SYNC, RESUME_SYNC -> resource.pausesSync = command == Command.PAUSE_SYNC;
             case PROMOTE, PROMOTE_OUTDATED -> require(resource.promote(command == Command.PROMOTE_OUTDATED));
             case DEMOTE -> resource.demote();
+            default -> throw new AssertionError("the model lacks " + command);
         }
     }
 

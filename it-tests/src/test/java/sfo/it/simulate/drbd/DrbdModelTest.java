@@ -16,14 +16,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.it.simulate.pairs.Fault;
 import sfo.it.simulate.pairs.FaultPairs;
 import sfo.it.simulate.pairs.Step;
-import sfo.ops.volume.drbd.rules.Decision;
+import sfo.ops.volume.drbd.rules.Command;
 import sfo.ops.volume.drbd.rules.DiskRetry;
 import sfo.ops.volume.drbd.rules.Distrust;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.Gating;
-import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Observation;
 import sfo.ops.volume.drbd.rules.Rule;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Sync;
 
@@ -130,12 +131,12 @@ class DrbdModelTest {
 
     /** Changes the decision of one kind of rule. */
     private static UnaryOperator<Rule> changing(
-            Class<? extends Rule> kind, Function<DrbdFacts, Optional<Decision>> change) {
+            Class<? extends Rule> kind, Function<DrbdFacts, Optional<Decision<Command>>> change) {
         return rule -> !kind.isInstance(rule)
                 ? rule
                 : new Rule() {
                     @Override
-                    public Decision decide(DrbdFacts facts) {
+                    public Decision<Command> decide(DrbdFacts facts) {
                         return change.apply(facts).orElseGet(() -> rule.decide(facts));
                     }
 
@@ -175,22 +176,20 @@ class DrbdModelTest {
                 true,
                 changing(
                         Observation.class,
-                        facts -> Optional.of(Decision.keep(facts)
-                                        .set(Marker.DETACHED)
-                                        .clear(Marker.FAILED_ALONE))
+                        facts -> Optional.of(facts.keep().set(Marker.DETACHED).clear(Marker.FAILED_ALONE))
                                 .filter(any -> facts.is(now -> now.isPrimary() && now.isDetached()))));
         assertCaught(engine, Script.RESYNC, DrbdGroup.OLDER_DATA, "metadata of a");
     }
 
     @Test
     void catchesAResyncThatCopiesWithoutACheck() {
-        Engine engine = new Engine(true, changing(Gating.class, facts -> Optional.of(Decision.keep(facts))));
+        Engine engine = new Engine(true, changing(Gating.class, facts -> Optional.of(facts.keep())));
         assertCaught(engine, Script.RESTART_AND_MOVE, DrbdGroup.ROTTEN, "rot on b", "the owner, with a failover");
     }
 
     @Test
     void catchesAReplicaThatWaitsForItsFailedPrimaryToRetryItsDisk() {
-        Engine engine = new Engine(true, changing(DiskRetry.class, facts -> Optional.of(Decision.keep(facts))));
+        Engine engine = new Engine(true, changing(DiskRetry.class, facts -> Optional.of(facts.keep())));
         assertCaught(engine, Script.RESTART_AND_MOVE, DrbdGroup.STUCK, "disk of a", "disk of b");
     }
 
@@ -282,7 +281,7 @@ class DrbdModelTest {
     @ValueSource(booleans = {false, true})
     void aRestoredMemberCausesAFullResync(boolean active) {
         restore(Engine.PRODUCT, active);
-        Engine trusting = new Engine(true, changing(Distrust.class, facts -> Optional.of(Decision.keep(facts))));
+        Engine trusting = new Engine(true, changing(Distrust.class, facts -> Optional.of(facts.keep())));
         assertThatThrownBy(() -> restore(trusting, active)).hasMessage(DrbdGroup.MIXED);
     }
 }

@@ -15,12 +15,13 @@ import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.disk.DriverRecovery;
+import sfo.ops.volume.drbd.facts.DrbdDisk;
+import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
-import sfo.ops.volume.drbd.rules.Thaw;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
 
-/** Diagnoses a DRBD volume from the kernel's last report, without waiting for the monitor of its {@link DrbdVolume}. */
+/** Diagnoses a DRBD volume from the kernel's last report, without waiting for the volume's lock. */
 final class DrbdHealth implements VolumeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdHealth.class);
 
@@ -30,7 +31,10 @@ final class DrbdHealth implements VolumeHealth {
      */
     private static final Duration DETACHED_FOR_GOOD = Duration.ofSeconds(10);
 
-    private final DrbdVolume side;
+    private final DrbdResource kernel;
+    private final DrbdDisk local;
+    private final DiskErrors errors;
+    private final DrbdOperations operations;
     private final Volume volume;
     private final Optional<DiskProbe> backing;
     private final VolumeHealth device;
@@ -38,16 +42,26 @@ final class DrbdHealth implements VolumeHealth {
     private volatile long respondedAt = System.nanoTime();
 
     /** @param device diagnoses DRBD's own device */
-    DrbdHealth(Exec exec, DrbdVolume side, Volume volume, VolumeHealth device) {
-        this.side = side;
+    DrbdHealth(
+            Exec exec,
+            DrbdResource kernel,
+            DrbdDisk local,
+            DiskErrors errors,
+            DrbdOperations operations,
+            Volume volume,
+            VolumeHealth device) {
+        this.kernel = kernel;
+        this.local = local;
+        this.errors = errors;
+        this.operations = operations;
         this.volume = volume;
-        this.backing = side.backing(volume).map(path -> new DiskProbe(exec, path));
         this.device = device;
+        this.backing = local.backing(volume).map(path -> new DiskProbe(exec, path));
     }
 
     @Override
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
-        Optional<DrbdStatus> now = side.reported;
+        Optional<DrbdStatus> now = kernel.reported();
         Optional<Fault> earlier = now.flatMap(status -> earlierErrors(status, System.nanoTime()));
         return current(now, symptom, call).or(() -> earlier);
     }
@@ -62,13 +76,13 @@ final class DrbdHealth implements VolumeHealth {
         }
         return backing.map(DiskProbe::path).flatMap(disk -> {
             if (now - attachedAt > DETACHED_FOR_GOOD.toNanos()) {
-                side.errors.record(disk, DiskErrors.Failure.READ, "DRBD has had to detach it");
+                errors.record(disk, DiskErrors.Failure.READ, "DRBD has had to detach it");
             } else if (status.isEqual() || (!status.isPrimary() && status.isConsistent())) {
-                side.errors.testReads(disk, volume, now);
+                errors.testReads(disk, volume, now);
             }
             // Do not report earlier errors on a primary. If its disk fails again, DRBD serves the clients from the
             // replica.
-            return side.errors.fault(disk, volume).filter(fault -> !status.isPrimary());
+            return errors.fault(disk, volume).filter(fault -> !status.isPrimary());
         });
     }
 
@@ -104,9 +118,9 @@ final class DrbdHealth implements VolumeHealth {
     }
 
     private boolean waitsForDisk() throws HostException {
-        return side.layer(volume)
+        return local.layer(volume)
                 .device()
-                .or(() -> side.backing(volume))
+                .or(() -> local.backing(volume))
                 .flatMap(BlockStat::directory)
                 .flatMap(BlockStat::read)
                 .filter(stat -> stat.inFlight() > 0)
@@ -115,7 +129,7 @@ final class DrbdHealth implements VolumeHealth {
 
     @Override
     public boolean waitsForReplica() {
-        return side.reported
+        return kernel.reported()
                 .filter(status -> status.frozen() || !status.quorum())
                 .isPresent();
     }
@@ -131,28 +145,11 @@ final class DrbdHealth implements VolumeHealth {
     @Override
     public boolean cutOff(Call original) throws HostException {
         Duration limit = original.left();
-        boolean hung = side.reported
+        boolean hung = kernel.reported()
                         .filter(now -> now.isPrimary() && (now.isEqual() || now.frozen()))
                         .isPresent()
                 && outlastsDriver(limit);
-        Call call = Call.of(original.tag(), limit);
-        boolean waits = false;
-        synchronized (side) {
-            Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::isPrimary);
-            if (now.isEmpty()) {
-                return false;
-            }
-            if (now.get().isEqual() && hung) {
-                LOG.warn("Detaching the hung disk of volume {} by force", volume.name());
-                side.detached.set();
-                side.admin(volume, call, "detach", "--force");
-            } else if (now.get().stalled()
-                    || (!now.get().isConsistent() && !now.get().isConnected())) {
-                new DrbdHost(side, volume, call).apply(new Thaw());
-            } else {
-                waits = hung;
-            }
-        }
+        boolean waits = operations.cutOff(volume, hung, Call.of(original.tag(), limit));
         while (waits && isHung(Call.within(limit))) {
             Poll.every(Duration.ofSeconds(1)).pause();
         }

@@ -124,4 +124,13 @@ public final class RecordFile {
             return now.since();
         }
     }
+
+    public MarkerFile marker(Marker marker) {
+        return new MarkerFile(sibling(marker.extension), marker.meaning);
+    }
+
+    /** The directory of the group's records. */
+    public Path folder() {
+        return file.resolveSibling("");
+    }
 }

@@ -22,17 +22,22 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.SplitBrainCopy;
-import sfo.ops.volume.fs.FileSystemFreeze;
+import sfo.ops.volume.drbd.facts.DrbdDisk;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.guard.Trust;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
+import sfo.testing.Internals;
 
 /** A reboot changes the disk at a resource's path. The disks are loop devices, and DRBD's answers are scripted. */
 @HostTest
@@ -56,7 +61,7 @@ class DrbdDiskTest extends Sandbox {
     private String status = STATUS;
     private boolean statusFails;
     private DrbdMirror mirror;
-    private DrbdVolume side;
+    private Object side;
 
     @BeforeEach
     void start() throws Exception {
@@ -70,10 +75,10 @@ class DrbdDiskTest extends Sandbox {
                 dir.resolve("run"),
                 dir.resolve("driver"));
         files.generateSecret(GROUP, managed);
-        mirror = new DrbdMirror(files.data(), "a", new Exec(this::script), Optional.of(files));
+        mirror = new DrbdMirror(files, "a", new Exec(this::script));
         mirror.close(); // Stop the watcher, which would race with the scripted answers.
         atEnd(() -> Files.deleteIfExists(path));
-        side = mirror.side(GROUP, "tank");
+        side = Internals.volume(mirror, GROUP, "tank");
         bootWith(own);
     }
 
@@ -172,15 +177,16 @@ class DrbdDiskTest extends Sandbox {
 
     @Test
     void aRecordOfAnEarlierReleaseOpensWithoutADeviceId() throws Exception {
-        side.file.save(MirrorRecord.fresh(GROUP, managed));
+        Internals.of(side, RecordFile.class).save(MirrorRecord.fresh(GROUP, managed));
         open(managed);
         assertThat(words).contains("attach");
     }
 
     private void wasPrimary(Sync sync) throws HostException {
         run("mkfs.ext4", "-q", own);
-        side.disk.learn(managed, call());
-        side.file.save(MirrorRecord.fresh(GROUP, managed).under(claim(1, "a")).as(Role.PRIMARY, sync, Instant.now()));
+        Internals.of(side, DrbdDisk.class).learn(managed, call());
+        Internals.of(side, RecordFile.class)
+                .save(MirrorRecord.fresh(GROUP, managed).under(claim(1, "a")).as(Role.PRIMARY, sync, Instant.now()));
     }
 
     private void stepDown() throws HostException {
@@ -208,7 +214,7 @@ class DrbdDiskTest extends Sandbox {
         status = STATUS.replace("Inconsistent", "UpToDate");
         assertThat(sync()).isEqualTo(Sync.SOLO);
         assertThatThrownBy(() -> open(managed)).isInstanceOf(HostException.class);
-        assertThat(side.file.need().sync()).isEqualTo(Sync.SOLO);
+        assertThat(Internals.of(side, RecordFile.class).need().sync()).isEqualTo(Sync.SOLO);
         assertThat(words).doesNotContain("create-md", "connect", "adjust");
     }
 
@@ -238,7 +244,8 @@ class DrbdDiskTest extends Sandbox {
         wasPrimary(resynced ? Sync.REPLICATING : Sync.SYNCING);
         connected("Primary", "Diskless", "Secondary", "UpToDate");
         assertThat(sync()).isEqualTo(resynced ? Sync.REPLICATING : Sync.FAILED);
-        assertThat(side.detached.isSet()).isEqualTo(resynced);
+        assertThat(Internals.of(side, RecordFile.class).marker(Marker.DETACHED).isSet())
+                .isEqualTo(resynced);
         assertThat(words.contains("disconnect")).isEqualTo(!resynced);
     }
 
@@ -250,13 +257,15 @@ class DrbdDiskTest extends Sandbox {
         status = status.replace("Connected", "Connecting").replace("suspended:no", "suspended:" + suspended);
         assertThat(sync()).isEqualTo(Sync.FAILED);
         assertThat(words.contains("disconnect")).isEqualTo(suspended.equals("no"));
-        assertThat(side.file.need().sync()).isEqualTo(suspended.equals("no") ? Sync.SOLO : Sync.REPLICATING);
+        assertThat(Internals.of(side, RecordFile.class).need().sync())
+                .isEqualTo(suspended.equals("no") ? Sync.SOLO : Sync.REPLICATING);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"LOST", "INCONSISTENT"})
     void aReplicaWhoseResyncMayHaveBeenSkippedWaitsForItsPrimarysWord(Sync before) throws Exception {
-        side.file.save(MirrorRecord.fresh(GROUP, managed).as(Role.SECONDARY, before, Instant.now()));
+        Internals.of(side, RecordFile.class)
+                .save(MirrorRecord.fresh(GROUP, managed).as(Role.SECONDARY, before, Instant.now()));
         connected("Secondary", "UpToDate", "Primary", "Diskless");
         assertThat(sync()).isEqualTo(before == Sync.LOST ? Sync.LOST : Sync.OUTDATED);
         mirror.targetSynced(GROUP, managed, claim(2, "b"), "link", call());
@@ -269,17 +278,19 @@ class DrbdDiskTest extends Sandbox {
         Files.writeString(dir.resolve("driver"), "version: 8.4.11");
         statusFails = true;
         assertThatThrownBy(this::stepDown).isInstanceOf(HostException.class);
-        assertThat(side.file.need().role()).isEqualTo(Role.PRIMARY);
+        assertThat(Internals.of(side, RecordFile.class).need().role()).isEqualTo(Role.PRIMARY);
     }
 
     @Test
-    void aResourceOfAnEarlierReleaseGetsTheFailureHandler() throws Exception {
+    void aResourceWithoutTheFailureHandlerIsReported() throws Exception {
         wasPrimary(Sync.REPLICATING);
         connected("Primary", "UpToDate", "Secondary", "UpToDate");
         assertThat(sync()).isEqualTo(Sync.REPLICATING);
-        assertThat(sync()).isEqualTo(Sync.REPLICATING);
-        assertThat(words).containsOnlyOnce("--on-io-error=call-local-io-error", "--on-no-data-accessible=suspend-io");
-        assertThat(side.files().handlerFile(managed)).exists();
+
+        assertThat(mirror.findings(GROUP, managed, call()))
+                .extracting(Reason::mend)
+                .contains("run: drbdadm adjust sfo-g1.tank");
+        assertThat(Internals.of(side, DrbdFiles.class).handlerFile(managed)).exists();
     }
 
     @Test
@@ -293,8 +304,10 @@ class DrbdDiskTest extends Sandbox {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aDistrustedReplicaIsCopiedInFull(boolean ahead) throws Exception {
-        side.file.save(
-                MirrorRecord.fresh(GROUP, managed).under(claim(2, "b")).as(Role.SECONDARY, Sync.LOST, Instant.now()));
+        Internals.of(side, RecordFile.class)
+                .save(MirrorRecord.fresh(GROUP, managed)
+                        .under(claim(2, "b"))
+                        .as(Role.SECONDARY, Sync.LOST, Instant.now()));
         connected("Secondary", "UpToDate", "Unknown", "DUnknown");
         status = status.replace("Connected", "Connecting").replace("Established", "Off");
         mirror.distrustReplica(GROUP, managed, ahead, call());
@@ -302,7 +315,8 @@ class DrbdDiskTest extends Sandbox {
         assertThat(sync()).isEqualTo(ahead ? Sync.SOLO : Sync.LOST);
         open(managed);
         assertThat(words).contains("create-md");
-        assertThat(SplitBrainCopy.in(side.folder(), "tank")).hasSize(ahead ? 1 : 0);
+        assertThat(SplitBrainCopy.in(Internals.of(side, RecordFile.class).folder(), "tank"))
+                .hasSize(ahead ? 1 : 0);
     }
 
     @Test
@@ -315,9 +329,9 @@ class DrbdDiskTest extends Sandbox {
     @Test
     void endingASnapshotKeepsTheRecordOfAnOutsideChange() throws Exception {
         wasPrimary(Sync.REPLICATING);
-        ChangeDetector changes = new ChangeDetector(EXEC, side.file, dir);
+        ChangeDetector changes = new ChangeDetector(EXEC, Internals.of(side, RecordFile.class), dir);
         changes.lowerTo(Trust.CHANGED);
-        new DrbdCopies.ForImage(EXEC, side, managed, new FileSystemFreeze(side.freeze(), () -> dir)).abandon(call());
+        Internals.of(side, DrbdCopies.class).images(managed).abandon(call());
         assertThat(changes.trust()).isEqualTo(Trust.CHANGED);
     }
 }

@@ -17,9 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.drbd.commands.DrbdFailureHandler;
 import sfo.ops.volume.drbd.kernel.DrbdEvents;
-import sfo.ops.volume.drbd.rules.Marker;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
@@ -101,9 +102,8 @@ class DrbdFailureHandlerTest {
             Volume volume = volumeOn(server.getLocalPort());
             Exec exec = new Exec();
             DrbdFiles files = new DrbdFiles("a", Map::of, 0, false, root, root, root, root.resolve("driver"));
-            DrbdVolume side = new DrbdVolume(
-                    exec, new RecordFile("g1", "tank", root), DiskIdFile.of(root, "g1", "tank"), Optional.of(files));
-            DrbdFailureHandler handler = new DrbdFailureHandler(side, volume);
+            RecordFile file = new RecordFile("g1", "tank", root);
+            DrbdFailureHandler handler = new DrbdFailureHandler(files, file, volume);
             handler.publish();
             String equal = STATUS.formatted("Primary", "no", "Connected", "UpToDate", "UpToDate");
             handler.follow(DrbdEvents.parse(equal).orElseThrow(), handler.sockets());
@@ -119,7 +119,7 @@ class DrbdFailureHandlerTest {
                     files.handlerFile(volume).toString());
 
             return Stream.of(Marker.values())
-                    .filter(it -> side.marker(it).isSet())
+                    .filter(it -> file.marker(it).isSet())
                     .toList();
         }
     }

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.Samples;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.drbd.kernel.DrbdUsage;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;

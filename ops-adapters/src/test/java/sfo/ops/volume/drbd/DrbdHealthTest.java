@@ -11,12 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.Samples;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
-import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
@@ -49,13 +48,10 @@ class DrbdHealthTest {
                         Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
                 .withManagedDrbd(
                         Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/zero", "b", "/dev/sdc"), false)));
-        Exec exec = new Exec();
-        DrbdVolume side = new DrbdVolume(
-                exec,
-                new RecordFile("g1", "tank", root),
-                DiskIdFile.of(root, "g1", "tank"),
-                Optional.of(new DrbdFiles("a", Map::of, 0, false, root, root, root, root.resolve("driver"))));
-        DrbdHealth health = new DrbdHealth(exec, side, volume, (symptom, call) -> Optional.empty());
+        DrbdMirror mirror = new DrbdMirror(
+                new DrbdFiles("a", Map::of, 0, false, root, root, root, root.resolve("driver")), "a", new Exec());
+        mirror.close();
+        var health = (DrbdHealth) mirror.health("g1", volume, (symptom, call) -> Optional.empty());
         long now = System.nanoTime();
         long later = now + Duration.ofHours(1).toNanos();
 

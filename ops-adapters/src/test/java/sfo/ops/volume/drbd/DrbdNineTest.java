@@ -6,6 +6,7 @@ import static sfo.ops.Sandbox.call;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -16,6 +17,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.drbd.kernel.DrbdEvents;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
 import sfo.protocol.model.Claim;
@@ -69,11 +71,11 @@ class DrbdNineTest {
     private DrbdMirror mirror;
 
     @BeforeEach
-    void start() {
+    void start() throws HostException {
         Thread test = Thread.currentThread();
         // Only the test's thread gets the scripted answers, so that the background watcher cannot race with it.
         mirror = new DrbdMirror(
-                folder,
+                new DrbdFiles("a", Map::of, 0, false, folder, folder, folder, Path.of("/proc/drbd")),
                 "a",
                 new Exec(argv -> Thread.currentThread().equals(test)
                         ? List.of("printf", "%s", answer(String.join(" ", argv)))
@@ -81,7 +83,7 @@ class DrbdNineTest {
     }
 
     @AfterEach
-    void stop() {
+    void stop() throws HostException {
         mirror.close();
     }
 
@@ -120,14 +122,14 @@ class DrbdNineTest {
         mirror.primary().apply(new PrimaryVolume("g1", VOLUME, "a", CLAIM), call());
     }
 
-    private List<String> findings() {
+    private List<String> findings() throws HostException {
         return mirror.findings("g1", VOLUME, call()).stream()
                 .map(reason -> reason.code() + " " + reason.weight())
                 .toList();
     }
 
     @Test
-    void theStatusDescribesTheReplicaWhicheverPeerIsListedFirst() {
+    void theStatusDescribesTheReplicaWhicheverPeerIsListedFirst() throws HostException {
         assertThat(DrbdEvents.parse(REPLICA_DEAD).map(DrbdStatus::connection)).contains(Connection.CONNECTING);
         String thirdCopy = REPLICA_DEAD
                 .replace("Diskless peer-client:yes", "UpToDate peer-client:no")
@@ -167,7 +169,7 @@ class DrbdNineTest {
     }
 
     @Test
-    void protocolsAAndBAreLossyWithADeadPeerOrAStoppedResource() {
+    void protocolsAAndBAreLossyWithADeadPeerOrAStoppedResource() throws HostException {
         assertThat(findings()).as("only the tiebreaker uses protocol A").isEmpty();
         String synchronous = configured;
         for (String protocol : List.of("A", "B")) {
@@ -181,7 +183,7 @@ class DrbdNineTest {
     }
 
     @Test
-    void theRunningProtocolCountsEvenIfTheFileWasCorrected() {
+    void theRunningProtocolCountsEvenIfTheFileWasCorrected() throws HostException {
         running = """
                 resource "r0" {
                     connection {
@@ -197,7 +199,7 @@ class DrbdNineTest {
     }
 
     @Test
-    void settingsThatAllowAnEndlessStallAreReported() {
+    void settingsThatAllowAnEndlessStallAreReported() throws HostException {
         String noTiebreaker = configured.replaceAll(".*peer\\S* r0 0 .*\n", "");
         for (String settings : List.of(
                 DRY_RUN,
@@ -210,7 +212,7 @@ class DrbdNineTest {
     }
 
     @Test
-    void disabledFlushesAreReported() {
+    void disabledFlushesAreReported() throws HostException {
         String usual = configured;
         for (String option : List.of("--disk-flushes=no", "--md-flushes=no")) {
             configured = usual + "drbdsetup attach 0 /dev/sdb /dev/sdb internal " + option + "\n";
@@ -219,7 +221,7 @@ class DrbdNineTest {
     }
 
     @Test
-    void anAmbiguousReplicaIsReported() {
+    void anAmbiguousReplicaIsReported() throws HostException {
         configured = configured.replace("--bitmap=no", "").replace("_name=b", "_name=node2");
         assertThat(findings()).contains("DRBD-PEER-UNKNOWN LOSSY");
     }

@@ -11,6 +11,7 @@ import sfo.ops.OnOwnKernel;
 import sfo.ops.Samples;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Resource.PrimaryVolume;
@@ -35,7 +36,8 @@ class DrbdPrimaryTest extends CommandsContract<PrimaryVolume> {
     void start() throws Exception {
         String backing = Volume.DRBD + "r0";
         volume = Samples.volume("tank", 60 << 20, FileSystem.EXT4, Map.of("a", backing, "b", backing));
-        mirror = new DrbdMirror(records, "b", exec);
+        mirror = new DrbdMirror(
+                new DrbdFiles("a", Map::of, 0, false, records, records, records, Path.of("/proc/drbd")), "b", exec);
         atEnd(mirror::close);
         mirror.create(GROUP, volume, call());
     }

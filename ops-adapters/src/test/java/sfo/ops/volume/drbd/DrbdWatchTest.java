@@ -1,6 +1,7 @@
 package sfo.ops.volume.drbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static sfo.ops.Sandbox.until;
 
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,11 +19,15 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
+import sfo.testing.Internals;
 import sfo.testing.Invariants;
 
 /**
@@ -54,9 +60,12 @@ class DrbdWatchTest {
     @BeforeEach
     void start() throws Exception {
         events = Files.createFile(folder.resolve("events"));
-        mirror = new DrbdMirror(folder, "a", new Exec(this::script));
+        mirror = new DrbdMirror(
+                new DrbdFiles("a", Map::of, 0, false, folder, folder, folder, Path.of("/proc/drbd")),
+                "a",
+                new Exec(this::script));
         mirror.watch((group, volume) -> read());
-        mirror.side("g1", "tank").file.save(MirrorRecord.fresh("g1", VOLUME));
+        Internals.of(Internals.volume(mirror, "g1", "tank"), RecordFile.class).save(MirrorRecord.fresh("g1", VOLUME));
         until(() -> known == Sync.REPLICATING);
     }
 
@@ -65,10 +74,10 @@ class DrbdWatchTest {
         mirror.close();
         // An inspection may still be queued. Without a record, it writes nothing to the directory that is being
         // deleted.
-        DrbdVolume side = mirror.side("g1", "tank");
-        synchronized (side) {
-            side.file.forget();
-        }
+        Object side = Internals.volume(mirror, "g1", "tank");
+        Internals.of(side, VolumeLock.class).run(() -> {
+            Internals.of(side, RecordFile.class).forget();
+        });
     }
 
     private List<String> script(List<String> argv) {
@@ -102,41 +111,44 @@ class DrbdWatchTest {
     }
 
     @Test
-    void aFailedReadIsCorrectedWithoutAnEvent() {
-        synchronized (mirror.side("g1", "tank")) {
+    void aFailedReadIsCorrectedWithoutAnEvent() throws HostException {
+        Internals.of(Internals.volume(mirror, "g1", "tank"), VolumeLock.class).run(() -> {
             failing = true;
             read();
             assertThat(known).isEqualTo(Sync.FAILED);
             failing = false;
-        }
+        });
 
         Invariants.holdsWithin(LIMIT, "the agent is notified", () -> known == Sync.REPLICATING);
     }
 
     @Test
     void aFailedReadDoesNotHideDivergedWrites() throws HostException {
-        DrbdVolume side = mirror.side("g1", "tank");
-        synchronized (side) {
+        Object side = Internals.volume(mirror, "g1", "tank");
+        Internals.of(side, VolumeLock.class).run(() -> {
             failing = true;
-            side.withdrawOffer();
-            side.file.save(side.file.need().as(Role.IDLE, Sync.SOLO, Instant.EPOCH));
+            Internals.of(side, DrbdInspection.class).withdrawOffer();
+            Internals.of(side, RecordFile.class)
+                    .save(Internals.of(side, RecordFile.class).need().as(Role.IDLE, Sync.SOLO, Instant.EPOCH));
             read();
             assertThat(failures).hasPositiveValue();
             assertThat(known).isEqualTo(Sync.SOLO);
-        }
+        });
     }
 
     @Test
     void aBusyVolumeDoesNotDelayTheEventsOfAnother() throws Exception {
-        DrbdVolume busy = mirror.side("g2", "tank");
-        synchronized (busy) {
-            busy.file.save(MirrorRecord.fresh("g2", VOLUME));
+        Object busy = Internals.volume(mirror, "g2", "tank");
+        Internals.of(busy, VolumeLock.class).run(() -> {
+            Internals.of(busy, RecordFile.class).save(MirrorRecord.fresh("g2", VOLUME));
             for (Sync expected : List.of(Sync.OUTDATED, Sync.REPLICATING)) {
                 disk = expected == Sync.OUTDATED ? "Outdated" : "UpToDate";
-                Files.writeString(events, "change device name:r0 volume:0 minor:0\n", StandardOpenOption.APPEND);
+                assertThatCode(() -> Files.writeString(
+                                events, "change device name:r0 volume:0 minor:0\n", StandardOpenOption.APPEND))
+                        .doesNotThrowAnyException();
                 Invariants.holdsWithin(LIMIT, "the agent is notified", () -> known == expected);
             }
-            busy.file.forget();
-        }
+            Internals.of(busy, RecordFile.class).forget();
+        });
     }
 }

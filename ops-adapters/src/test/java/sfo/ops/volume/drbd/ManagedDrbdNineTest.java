@@ -18,7 +18,12 @@ import sfo.ops.Samples;
 import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.drbd.commands.DrbdLink;
+import sfo.ops.volume.drbd.facts.DrbdFindings;
+import sfo.ops.volume.drbd.facts.DrbdResource;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState;
@@ -27,6 +32,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
+import sfo.testing.Internals;
 
 /**
  * A managed resource on DRBD 9. The real drbdmeta writes the metadata, and the real drbdadm translates each command in a dry
@@ -50,7 +56,7 @@ class ManagedDrbdNineTest extends Sandbox {
     private String peerAddress = "127.0.0.2";
     private String status = STATUS.formatted("Secondary", "Connecting");
     private DrbdMirror mirror;
-    private DrbdVolume side;
+    private Object side;
 
     @BeforeEach
     void create() throws Exception {
@@ -66,10 +72,10 @@ class ManagedDrbdNineTest extends Sandbox {
                 Files.writeString(dir.resolve("driver"), "version: 9.2.0"));
         Files.writeString(dir.resolve("drbd.conf"), "global { usage-count no; } include \"etc/*.res\";");
         files.generateSecret("g1", volume);
-        mirror = new DrbdMirror(files.data(), "a", new Exec(this::script), Optional.of(files));
+        mirror = new DrbdMirror(files, "a", new Exec(this::script));
         // Stop the mirror's background watcher, which would race with the scripted answers.
         mirror.close();
-        side = mirror.side("g1", "tank");
+        side = Internals.volume(mirror, "g1", "tank");
     }
 
     private List<String> script(List<String> argv) {
@@ -102,8 +108,9 @@ class ManagedDrbdNineTest extends Sandbox {
         meta dump-md | sed "s/^node-id -1/node-id $1/" >dump
         meta restore-md dump
         """, disk, nodeId);
-        side.file.save(MirrorRecord.fresh("g1", volume).under(CLAIM).as(role, Sync.REPLICATING, Instant.now()));
-        side.publish(volume);
+        Internals.of(side, RecordFile.class)
+                .save(MirrorRecord.fresh("g1", volume).under(CLAIM).as(role, Sync.REPLICATING, Instant.now()));
+        Internals.of(side, DrbdLink.class).publish(volume);
     }
 
     @ParameterizedTest
@@ -112,7 +119,7 @@ class ManagedDrbdNineTest extends Sandbox {
         attachedAs(id, Role.SECONDARY);
         for (int host = 2; host < 6; host++) {
             peerAddress = "127.0.0." + host;
-            side.publish(volume);
+            Internals.of(side, DrbdLink.class).publish(volume);
             assertThat(dryRun(List.of("up", "all")))
                     .contains(
                             "new-resource sfo-g1.tank " + id + " --auto-promote=no",
@@ -125,7 +132,8 @@ class ManagedDrbdNineTest extends Sandbox {
     void aPauseNeverFreezesTheFileSystem(String version, boolean hasOption) throws Exception {
         Files.writeString(dir.resolve("driver"), "version: " + version + " (api:2/proto:118-124)\n");
         attachedAs(0, Role.PRIMARY);
-        side.file.save(side.file.need().linked("link", "", Optional.empty()));
+        Internals.of(side, RecordFile.class)
+                .save(Internals.of(side, RecordFile.class).need().linked("link", "", Optional.empty()));
         status = STATUS.formatted("Primary", "Connected");
         mirror.endLink("g1", volume, "link", Optional.of(() -> commands.add("paused")), call());
         assertThat(commands)
@@ -152,7 +160,13 @@ class ManagedDrbdNineTest extends Sandbox {
         attachedAs(0, Role.SECONDARY);
         status = STATUS.formatted("Secondary", "StandAlone");
         peerAddress = "127.0.0.3";
-        side.discardOwnWrites(volume, side.status(volume, call()).orElseThrow(), call());
+        Internals.of(side, DrbdLink.class)
+                .discardOwnWrites(
+                        volume,
+                        Internals.of(side, DrbdResource.class)
+                                .status(volume, call())
+                                .orElseThrow(),
+                        call());
         assertThat(String.join("\n", commands))
                 .containsSubsequence(
                         "del-peer",

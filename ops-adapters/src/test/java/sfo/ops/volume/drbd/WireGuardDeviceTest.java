@@ -6,6 +6,7 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.volume.drbd.kernel.WireGuardDevice;
 
 class WireGuardDeviceTest {
     private static final Instant NOW = Instant.ofEpochSecond(1000);

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.fs.ClaimFile;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.MirrorState;

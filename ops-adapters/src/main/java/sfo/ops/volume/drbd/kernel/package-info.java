@@ -1,4 +1,4 @@
-/** Reads what DRBD's kernel module writes: its status, its log and its metadata. */
+/** Speaks to DRBD, device-mapper and WireGuard: their tools, files and formats. */
 @NullMarked
 package sfo.ops.volume.drbd.kernel;
 

@@ -12,7 +12,7 @@ public enum Command {
     REQUIRE_OWN_DISK,
     /** Fails if a process or a file system has the device open. */
     REQUIRE_UNUSED,
-    /** Chooses the member that owns the request's claim as the peer, and ends any connection to another member. */
+    /** Chooses the request's member as the peer, and ends any connection to another member. */
     PAIR,
     CONNECT,
     /** Connects, and lets DRBD overwrite the blocks that were written here alone. */
@@ -36,5 +36,27 @@ public enum Command {
     RESUME_SYNC,
     PROMOTE,
     PROMOTE_OUTDATED,
-    DEMOTE
+    DEMOTE,
+    STOP,
+    /** Detaches a hung disk by force. */
+    DETACH,
+    /** Ends the connection in order, unlike {@link #HANG_UP}. */
+    DISCONNECT,
+    /** Redirects a resource that is still trying to connect by a former mirror address. */
+    FOLLOW_ADDRESSES,
+    /** Asks the replica's agent whether it expects a resync. */
+    ASK_REPLICA,
+    SEND_NODE_ID,
+    /** Takes the other node ID, which needs new metadata. */
+    YIELD_NODE_ID,
+    SEND_TUNNEL_KEY,
+    ACCEPT_TUNNEL_KEY,
+    VERIFY,
+    /** Like {@link #VERIFY}, for a disk that has been unprotected. After a failure, it is due again later. */
+    VERIFY_AFTER_DOWNTIME,
+    UNSET_VERIFY_ALGORITHM,
+    /** Makes DRBD 9 copy the blocks that a verification has marked. */
+    COPY_DIFFERENCES,
+    INVALIDATE_REPLICA,
+    DROP_OLDER_COPY
 }

@@ -1,6 +1,7 @@
 package sfo.ops.volume.drbd.rules;
 
 import java.util.Optional;
+import sfo.ops.volume.engine.Decision;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -8,8 +9,8 @@ import sfo.protocol.model.MirrorState.Sync;
 /** Records a connected replica as up to date, because its primary says so. */
 public record Confirmation(Claim claim, String link) implements Rule {
     @Override
-    public Decision decide(DrbdFacts facts) {
-        Decision decision = Decision.keep(facts);
+    public Decision<Command> decide(DrbdFacts facts) {
+        Decision<Command> decision = facts.keep();
         return facts.is(now -> now.isEqual() || now.hasEveryWrite())
                         && facts.record().role() != Role.PRIMARY
                 ? decision.store(facts.record()

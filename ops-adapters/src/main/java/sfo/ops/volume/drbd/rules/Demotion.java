@@ -2,6 +2,8 @@ package sfo.ops.volume.drbd.rules;
 
 import java.util.Optional;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -22,8 +24,8 @@ public record Demotion(boolean keepsRole, boolean served) implements Rule {
     }
 
     @Override
-    public Decision decide(DrbdFacts facts) {
-        Decision decision = Observation.noteDisks(facts);
+    public Decision<Command> decide(DrbdFacts facts) {
+        Decision<Command> decision = Observation.noteDisks(facts);
         if (isHeld(facts)) {
             decision = Thaw.after(decision.run(Command.REQUIRE_UNUSED), facts);
         }

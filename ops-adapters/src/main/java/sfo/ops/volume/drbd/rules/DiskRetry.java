@@ -2,6 +2,8 @@ package sfo.ops.volume.drbd.rules;
 
 import java.util.function.Predicate;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -12,7 +14,7 @@ import sfo.protocol.model.MirrorState.Sync;
  */
 public record DiskRetry() implements Rule {
     @Override
-    public Decision decide(DrbdFacts facts) {
+    public Decision<Command> decide(DrbdFacts facts) {
         return Observation.noteDisks(facts)
                 .runIf(
                         facts.isManaged()

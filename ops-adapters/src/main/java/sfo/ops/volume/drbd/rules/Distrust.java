@@ -1,10 +1,13 @@
 package sfo.ops.volume.drbd.rules;
 
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.state.Marker;
+
 /** See {@code ReplicaRole.distrustReplica}. */
 public record Distrust(boolean ahead) implements Rule {
     @Override
-    public Decision decide(DrbdFacts facts) {
-        Decision decision = Decision.keep(facts);
+    public Decision<Command> decide(DrbdFacts facts) {
+        Decision<Command> decision = facts.keep();
         if (facts.is(DrbdStatus::isPrimary)) {
             return decision.refuse(Opening.isPrimary(facts));
         }

@@ -4,7 +4,9 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import sfo.ops.volume.engine.VolumeFacts;
 import sfo.ops.volume.state.Evidence;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -25,7 +27,8 @@ public record DrbdFacts(
         Optional<DrbdStatus> status,
         Evidence wroteAlone,
         Set<Condition> conditions,
-        Stamp stamp) {
+        Stamp stamp)
+        implements VolumeFacts<DrbdFacts, Command> {
 
     /** What the running agent remembers or has timed. */
     public enum Condition {
@@ -49,16 +52,13 @@ public record DrbdFacts(
      */
     public record Stamp(Instant now, String boot, String session, Instant lastAlive) {}
 
+    @Override
     public DrbdFacts withStored(MirrorRecord newRecord, Set<Marker> newMarkers) {
         return new DrbdFacts(volume, newRecord, newMarkers, status, wroteAlone, conditions, stamp);
     }
 
     public DrbdFacts withWroteAlone(Evidence evidence) {
         return new DrbdFacts(volume, record, markers, status, evidence, conditions, stamp);
-    }
-
-    public boolean has(Marker marker) {
-        return markers.contains(marker);
     }
 
     public boolean has(Condition condition) {
@@ -74,7 +74,7 @@ public record DrbdFacts(
         return volume.managedDrbd().isPresent();
     }
 
-    boolean hasSpares() {
+    public static boolean hasSpares(Volume volume) {
         return volume.managedDrbd().filter(it -> it.devices().size() > 2).isPresent();
     }
 

@@ -3,6 +3,7 @@ package sfo.ops.volume.drbd.rules;
 import java.util.Optional;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
 import sfo.ops.volume.state.Evidence;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;

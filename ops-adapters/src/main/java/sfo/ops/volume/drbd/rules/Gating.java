@@ -1,6 +1,8 @@
 package sfo.ops.volume.drbd.rules;
 
 import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.state.Marker;
 import sfo.protocol.model.MirrorState.Role;
 
 /**
@@ -11,11 +13,14 @@ import sfo.protocol.model.MirrorState.Role;
  */
 public record Gating(boolean requested) implements Rule {
     /** Lets the resync begin. */
-    public static final Rule OPEN = Gating::open;
+    public static final Rule OPEN = facts -> open(facts.keep());
 
     @Override
-    public Decision decide(DrbdFacts facts) {
-        Decision decision = Decision.keep(facts);
+    public Decision<Command> decide(DrbdFacts facts) {
+        return after(facts.keep(), facts);
+    }
+
+    Decision<Command> after(Decision<Command> decision, DrbdFacts facts) {
         if (facts.status().isEmpty() || !facts.isManaged()) {
             return decision;
         }
@@ -26,7 +31,7 @@ public record Gating(boolean requested) implements Rule {
             return decision.set(Marker.UNSCREENED).runIf(requested || !closed, Command.PAUSE_SYNC);
         }
         boolean source = facts.record().role() == Role.PRIMARY && now.isConsistent();
-        return closed && (now.isEqual() || !source) ? open(facts) : decision;
+        return closed && (now.isEqual() || !source) ? open(decision) : decision;
     }
 
     /** A frozen primary is left alone, because clients wait for it. */
@@ -36,8 +41,8 @@ public record Gating(boolean requested) implements Rule {
                 || (now.connection() == Connection.CONNECTING && !now.frozen());
     }
 
-    private static Decision open(DrbdFacts facts) {
-        return Decision.keep(facts).run(Command.RESUME_SYNC).clear(Marker.UNSCREENED);
+    private static Decision<Command> open(Decision<Command> decision) {
+        return decision.run(Command.RESUME_SYNC).clear(Marker.UNSCREENED);
     }
 
     /** Whether a resync waits for the check. */

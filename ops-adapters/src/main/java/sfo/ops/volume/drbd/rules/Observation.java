@@ -2,6 +2,8 @@ package sfo.ops.volume.drbd.rules;
 
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -14,8 +16,8 @@ public record Observation() implements Rule {
     }
 
     @Override
-    public Decision decide(DrbdFacts facts) {
-        Decision noted = noteDisks(facts);
+    public Decision<Command> decide(DrbdFacts facts) {
+        Decision<Command> noted = noteDisks(facts);
         DrbdFacts known = noted.applyTo(facts);
         if (facts.is(now -> !now.isStandAlone()) && (mustStayDisconnected(known) || mustStopListening(known))) {
             return noted.run(Command.HANG_UP).repeat();
@@ -24,8 +26,8 @@ public record Observation() implements Rule {
     }
 
     /** Records what a failed disk cannot record itself. After a reboot, such a disk would look current. */
-    static Decision noteDisks(DrbdFacts facts) {
-        Decision decision = Decision.keep(facts);
+    static Decision<Command> noteDisks(DrbdFacts facts) {
+        Decision<Command> decision = facts.keep();
         MirrorRecord record = facts.record();
         if (facts.status().isEmpty()) {
             return decision;

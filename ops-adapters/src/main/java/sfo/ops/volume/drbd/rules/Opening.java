@@ -2,7 +2,9 @@ package sfo.ops.volume.drbd.rules;
 
 import java.util.Optional;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.Evidence;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
@@ -21,18 +23,18 @@ public record Opening(Claim claim) implements Rule {
     }
 
     @Override
-    public Decision decide(DrbdFacts facts) {
+    public Decision<Command> decide(DrbdFacts facts) {
         if (facts.needsStart()) {
-            return Decision.keep(facts).run(Command.START).repeat();
+            return facts.keep().run(Command.START).repeat();
         }
         DrbdStatus now = facts.status().orElseThrow();
         if (now.isPrimary()) {
-            return Decision.keep(facts).refuse(isPrimary(facts));
+            return facts.keep().refuse(isPrimary(facts));
         }
-        Decision decision = Observation.noteDisks(facts);
+        Decision<Command> decision = Observation.noteDisks(facts);
         if (now.isDetached() && facts.isManaged() && facts.has(Condition.RETRY_DUE)) {
             // A copy without its disk reports FAILED, so the agent has not asked for consent.
-            Decision reattached = decision.run(Command.REATTACH);
+            Decision<Command> reattached = decision.run(Command.REATTACH);
             return facts.record().sync() == Sync.SOLO ? reattached.refuse(hasOwnWrites(facts)) : reattached.repeat();
         }
         if (now.isDetached() && (facts.isManaged() || !now.isConnected())) {
@@ -41,12 +43,12 @@ public record Opening(Claim claim) implements Rule {
         if (!needsMetadata(facts)) {
             return decision.run(Command.PAIR)
                     .store(opened(decision.applyTo(facts)))
-                    .runIf(!now.isConnected() || facts.hasSpares(), Command.CONNECT);
+                    .runIf(!now.isConnected() || DrbdFacts.hasSpares(facts.volume()), Command.CONNECT);
         }
         return beforeResync(decision.runIf(!now.isInconsistent(), Command.REQUIRE_OWN_DISK), decision.applyTo(facts));
     }
 
-    private Decision beforeResync(Decision decision, DrbdFacts facts) {
+    private Decision<Command> beforeResync(Decision<Command> decision, DrbdFacts facts) {
         String name = facts.volume().name();
         if (facts.wroteAlone() == Evidence.UNKNOWN) {
             return decision.refuse("cannot read the DRBD metadata of volume " + name);
@@ -65,8 +67,8 @@ public record Opening(Claim claim) implements Rule {
                 || (consistent && facts.has(Marker.DISTRUSTED))
                 || (alone && (refused || !facts.has(Marker.DISCARDABLE)))
                 // The requesting primary might have no history in common with a spare.
-                || (refused && facts.hasSpares());
-        Decision opened = decision.run(Command.PAIR)
+                || (refused && DrbdFacts.hasSpares(facts.volume()));
+        Decision<Command> opened = decision.run(Command.PAIR)
                 .runIf(consented, Command.SAVE_SPLIT_BRAIN_COPY)
                 .runIf(!consented && facts.isManaged() && record.sync() != Sync.NEW, Command.KEEP_OLDER_COPY)
                 .runIf(full, Command.INVALIDATE)

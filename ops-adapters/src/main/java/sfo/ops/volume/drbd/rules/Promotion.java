@@ -4,6 +4,8 @@ import java.util.Optional;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
@@ -18,8 +20,8 @@ import sfo.protocol.model.Reason;
  */
 public record Promotion(Claim claim, boolean lossAccepted) implements Rule {
     @Override
-    public Decision decide(DrbdFacts facts) {
-        Decision decision = Decision.keep(facts);
+    public Decision<Command> decide(DrbdFacts facts) {
+        Decision<Command> decision = facts.keep();
         if (facts.needsStart()) {
             return decision.run(facts.isManaged() ? Command.START_OR_STOP : Command.START)
                     .repeat();

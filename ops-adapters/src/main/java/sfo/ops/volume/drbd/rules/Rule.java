@@ -1,11 +1,6 @@
 package sfo.ops.volume.drbd.rules;
 
-/** One operation on a DRBD volume, as a pure function. */
-public interface Rule {
-    Decision decide(DrbdFacts facts);
+import sfo.ops.volume.engine.Executor;
 
-    /** Whether {@link #decide} needs {@link DrbdFacts#wroteAlone}, which is costly to read. */
-    default boolean needsMetadata(DrbdFacts facts) {
-        return false;
-    }
-}
+/** One operation on a DRBD volume. The metadata that it may need is {@link DrbdFacts#wroteAlone}. */
+public interface Rule extends Executor.Rule<DrbdFacts, Command> {}

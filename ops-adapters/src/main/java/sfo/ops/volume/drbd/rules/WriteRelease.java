@@ -1,6 +1,8 @@
 package sfo.ops.volume.drbd.rules;
 
 import java.util.Optional;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Sync;
 
@@ -11,8 +13,8 @@ import sfo.protocol.model.MirrorState.Sync;
  */
 public record WriteRelease(String link, boolean discardable) implements Rule {
     @Override
-    public Decision decide(DrbdFacts facts) {
-        Decision decision = Decision.keep(facts);
+    public Decision<Command> decide(DrbdFacts facts) {
+        Decision<Command> decision = facts.keep();
         MirrorRecord record = facts.record();
         if (!facts.is(DrbdStatus::frozen) || !record.session().equals(link)) {
             return decision;

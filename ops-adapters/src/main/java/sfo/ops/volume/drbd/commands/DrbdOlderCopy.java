@@ -1,0 +1,122 @@
+package sfo.ops.volume.drbd.commands;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.StandardCopyOption;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.IoCounters;
+import sfo.ops.volume.drbd.facts.DrbdDisk;
+import sfo.ops.volume.drbd.facts.DrbdResource;
+import sfo.ops.volume.drbd.facts.OlderCopyFiles;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.drbd.kernel.DrbdLayer;
+import sfo.ops.volume.drbd.kernel.DrbdLayer.Use;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/**
+ * Lets a managed replica return to its last consistent state while a resync overwrites it. DRBD reconnects by itself,
+ * so the snapshot is taken as soon as the link is lost; it takes no space until a resync starts. The snapshot does not
+ * survive a reboot. A failure to take or drop it does not stop the resync, which is needed to restore redundancy.
+ */
+public record DrbdOlderCopy(
+        Drbdadm drbdadm, RecordFile file, DrbdResource kernel, DrbdDisk local, OlderCopyFiles paths) {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdOlderCopy.class);
+
+    void discard(Volume volume, Call call) {
+        try {
+            if (paths.isShortOfSpace()) {
+                LOG.warn(
+                        "Giving up the older state of {}: the disk of {} is nearly full",
+                        volume.name(),
+                        paths.saving());
+            }
+            drop(volume, call);
+        } catch (HostException e) {
+            LOG.warn("Cannot drop the older state of {}/{}: {}", file.group, volume.name(), e.getMessage());
+        }
+    }
+
+    void finishRestore(Volume volume, Call call) throws HostException {
+        if (paths.isRestoring()) {
+            restore(volume, call);
+        }
+    }
+
+    void keep(Volume volume, DrbdStatus now, Call call) {
+        try {
+            begin(volume, now, call);
+        } catch (HostException e) {
+            LOG.warn("Cannot keep an older state of {}/{}: {}", file.group, volume.name(), e.getMessage());
+        }
+    }
+
+    private void begin(Volume volume, DrbdStatus now, Call call) throws HostException {
+        DrbdLayer layer = local.layer(volume);
+        if (isAtRest(now)
+                && layer.device().isPresent()
+                && !layer.isUsable(Use.OLDER, call)
+                && paths.space().isAmple()) {
+            boolean consistent = false;
+            try {
+                layer.take(Use.OLDER, layer.bytes(), paths.saving(), call);
+                consistent = kernel.status(volume, call)
+                        .filter(DrbdOlderCopy::isAtRest)
+                        .isPresent();
+            } finally {
+                if (!consistent) {
+                    drop(volume, call);
+                }
+            }
+        }
+    }
+
+    private static boolean isAtRest(DrbdStatus now) {
+        return !now.isConnected() && now.isConsistent();
+    }
+
+    private void drop(Volume volume, Call call) throws HostException {
+        if (Files.exists(paths.saving())) {
+            local.layer(volume).drop(Use.OLDER, call);
+            DrbdFiles.delete(paths.saving());
+        }
+    }
+
+    /** Discards the copy. Also ends an interrupted restore, for a disk that is about to be overwritten. */
+    public void forget(Volume volume, Call call) throws HostException {
+        drop(volume, call);
+        DrbdFiles.delete(paths.restoring());
+    }
+
+    /** Writes the saved blocks back, with DRBD's metadata, and leaves the resource down. Can be repeated after a crash. */
+    void restore(Volume volume, Call call) throws HostException {
+        DrbdLayer layer = local.layer(volume);
+        Call patient = call.whileProgressing(() -> IoCounters.ofDevice(layer.disk()));
+        if (!paths.isRestoring()) {
+            drbdadm.run(volume, call, "down");
+            if (!paths.exists(volume, call)) {
+                return;
+            }
+            try {
+                Durable.sync(paths.saving());
+                Files.move(paths.saving(), paths.restoring(), StandardCopyOption.ATOMIC_MOVE);
+                Durable.sync(paths.restoring().resolveSibling(""));
+            } catch (IOException e) {
+                throw new HostException("cannot close the older state of volume " + volume.name() + ": " + e, e);
+            }
+        }
+        layer.create(patient);
+        layer.merge(paths.restoring(), patient);
+        MirrorRecord record = file.need();
+        file.save(record.was(record.role(), Sync.OUTDATED, record.since(), record.boot()));
+        DrbdFiles.delete(paths.restoring());
+    }
+}

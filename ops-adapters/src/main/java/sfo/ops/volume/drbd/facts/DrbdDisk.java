@@ -1,0 +1,194 @@
+package sfo.ops.volume.drbd.facts;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Suspension;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.DiskContent;
+import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.disk.DeviceId;
+import sfo.ops.volume.disk.DiskSamples;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.drbd.kernel.DrbdLayer;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.Volume;
+
+/**
+ * Guards the backing device of a DRBD resource. DRBD itself attaches any disk that has valid metadata, including
+ * another resource's, and any disk at all if the metadata is external. The disk is identified by the UUID of its
+ * file system or, until it has one, by its {@link DeviceId}.
+ */
+public record DrbdDisk(
+        Exec exec, Drbdadm drbdadm, DrbdResource kernel, DrbdFiles files, RecordFile file, DiskIdFile identity) {
+    /** Records the identity if there is none. Call only while the disk is known to hold the volume. */
+    public void learn(Volume volume, Call call) throws HostException {
+        if (identity.read().isEmpty()) {
+            DiskContent found = DiskContent.read(exec, device(volume, call), volume, call);
+            if (found.suits(file.group, volume) && !found.uuid().isEmpty()) {
+                identity.write(new DiskIdFile.Id(found.uuid(), ""));
+                DrbdFiles.delete(deviceIdFile());
+            }
+        }
+    }
+
+    /** Records the device ID unless the UUID is known. Call when the disk is assigned to the volume. */
+    public void learnDevice(Volume volume, Call call) throws HostException {
+        if (identity.read().isEmpty()) {
+            DrbdFiles.write(deviceIdFile(), deviceId(device(volume, call)));
+        }
+    }
+
+    public void requireSame(Volume volume, Call call) throws HostException {
+        boolean hasUuid = identity.read().isPresent();
+        if (!hasUuid && recordedDeviceId().isEmpty()) {
+            return;
+        }
+        Path device = device(volume, call);
+        Optional<String> mismatch = mismatch(device, volume, call);
+        if (mismatch.isPresent()) {
+            String resource = Drbdadm.resource(volume);
+            String remedy = volume.managedDrbd().isPresent()
+                    ? ""
+                    : ". Run drbdadm down " + resource
+                            + " and put the right disk's /dev/disk/by-id path in the resource's configuration. If the disk"
+                            + " was replaced on purpose, run: drbdadm create-md " + resource + " && rm "
+                            + (hasUuid ? identity.path() : deviceIdFile());
+            throw new HostException(device + " is not the disk of volume " + file.group + "/" + volume.name() + ": "
+                    + mismatch.get() + remedy);
+        }
+    }
+
+    /** Whether {@code device} has the recorded identity, or none is recorded. */
+    public boolean isSame(Path device, Volume volume, Call call) throws HostException {
+        return mismatch(device, volume, call).isEmpty();
+    }
+
+    private Optional<String> mismatch(Path device, Volume volume, Call call) throws HostException {
+        Optional<String> uuid = identity.read().map(DiskIdFile.Id::uuid);
+        if (uuid.isPresent()) {
+            DiskContent found = DiskContent.read(exec, device, volume, call);
+            return uuid.filter(expected -> !expected.equals(found.uuid()))
+                    .map(expected -> "found " + found.describe() + ", expected UUID " + expected);
+        }
+        String found = deviceId(device);
+        return recordedDeviceId()
+                .filter(expected -> !expected.equals(found))
+                .map(expected -> "found " + (found.isEmpty() ? "no device ID" : found) + ", expected " + expected);
+    }
+
+    private Optional<String> recordedDeviceId() throws HostException {
+        return DrbdFiles.read(deviceIdFile()).filter(id -> !id.isEmpty());
+    }
+
+    /** The ID in printable ASCII, so that it is read back unchanged. */
+    private static String deviceId(Path device) throws HostException {
+        try {
+            return Files.exists(device) && !Files.isRegularFile(device)
+                    ? DeviceId.of(device).replaceAll("\\P{Print}", "?")
+                    : "";
+        } catch (IOException e) {
+            throw new HostException("cannot identify " + device + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Refuses a disk with data that the first synchronisation would overwrite. */
+    public void requireBlank(Volume volume, Call call) throws HostException {
+        Path device = device(volume, call);
+        DiskContent found = DiskContent.read(exec, device, volume, call);
+        Optional<String> data =
+                found.isBlank() ? dataBeforeMetadata(new Backing(device, volume), call) : Optional.of(found.describe());
+        if (data.isPresent()) {
+            String resource = Drbdadm.resource(volume);
+            throw new HostException(device + " holds " + data.get() + ", and DRBD resource " + resource
+                    + " is Inconsistent there, so connecting would overwrite it. To allow that, run on that appliance:"
+                    + " drbdadm adjust " + resource);
+        }
+    }
+
+    /** Internal metadata ends the disk. Its bitmap takes 1/32,768 of the disk for each of at most 32 peers. */
+    private static Optional<String> dataBeforeMetadata(Backing disk, Call call) throws HostException {
+        long bytes = disk.bytes();
+        return new DiskSamples(disk).dataBefore(bytes - bytes / 1024 - (1 << 20), call);
+    }
+
+    /** Refuses to format the device of a resource that was configured by hand, if it holds unidentified data. */
+    public void requireFormattable(Path device, Volume volume, Call call) throws HostException {
+        if (volume.managedDrbd().isEmpty()
+                && DiskContent.read(exec, device, volume, call).isBlank()) {
+            Optional<String> data = new DiskSamples(new Backing(device, volume)).data(call);
+            if (data.isPresent()) {
+                String resource = Drbdadm.resource(volume);
+                throw new HostException(device + " holds " + data.get() + ", and was not changed. To erase it on both"
+                        + " appliances, run: drbdadm primary " + resource + " && blkdiscard --zeroout " + device
+                        + " && drbdadm secondary " + resource);
+            }
+        }
+    }
+
+    public void forget() throws HostException {
+        identity.delete();
+        DrbdFiles.delete(deviceIdFile());
+    }
+
+    public Path device(Volume volume, Call call) throws HostException {
+        Optional<Path> backing = backing(volume);
+        if (backing.isPresent()) {
+            return backing.get();
+        }
+        String path = drbdadm.run(volume, call, "sh-ll-dev");
+        if (!path.matches("/\\p{Print}+")) {
+            throw new HostException(
+                    "drbdadm sh-ll-dev printed \"" + path + "\"; expected the path of one backing device");
+        }
+        return Path.of(path);
+    }
+
+    /** A separate file, because a {@link DiskIdFile} must have a UUID. */
+    private Path deviceIdFile() {
+        return file.sibling("device-id");
+    }
+
+    /** This appliance's disk, if the volume is managed. */
+    public Optional<Path> backing(Volume volume) {
+        return volume.managedDrbd().map(it -> it.devices().get(files.self())).map(Path::of);
+    }
+
+    public DrbdLayer layer(Volume volume) throws HostException {
+        Path device = backing(volume)
+                .orElseThrow(
+                        () -> new HostException("volume " + volume.name() + " has no managed disk on this appliance"));
+        return new DrbdLayer(exec, "sfo-" + volume.managedDrbd().orElseThrow().id(), device, suspension("suspended"));
+    }
+
+    /** The device that a managed resource attaches: the layer, or else the disk. */
+    public Backing lowerDevice(Volume volume) throws HostException {
+        DrbdLayer layer = layer(volume);
+        return new Backing(layer.device().orElse(layer.disk()), volume);
+    }
+
+    public Suspension suspension(String suffix) {
+        return new Suspension(exec, files.run().resolve(file.group + "." + file.volume + "." + suffix));
+    }
+
+    /** The disk below the resource, which can be read whether the resource is primary or secondary. */
+    public Backing below(Volume volume, Call call) throws HostException {
+        if (backing(volume).isPresent()) {
+            return new Backing(backing(volume).get(), volume);
+        }
+        // Use the size that DRBD reports, because the file system fills the whole resource, whatever the volume's
+        // defined size.
+        long bytes = kernel.status(volume, call)
+                .map(DrbdStatus::bytes)
+                .filter(size -> size > 0)
+                .orElseThrow(() -> new HostException("DRBD resource " + Drbdadm.resource(volume)
+                        + " reports no size; run: drbdadm up " + Drbdadm.resource(volume)));
+        return new Backing(device(volume, call), volume.withBytes(bytes));
+    }
+}
