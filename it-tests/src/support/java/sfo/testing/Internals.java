@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -17,9 +18,13 @@ public final class Internals {
 
     /** The nearest object of this type in the fields of {@code owner}, or in those of the product's objects there. */
     public static <T> T of(Object owner, Class<T> type) {
+        return find(owner, type).orElseThrow();
+    }
+
+    public static <T> Optional<T> find(Object owner, Class<T> type) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         Queue<Object> queue = new ArrayDeque<>(List.of(owner));
-        while (!type.isInstance(queue.element())) {
+        while (!queue.isEmpty() && !type.isInstance(queue.element())) {
             Object next = queue.remove();
             if (next.getClass().getName().startsWith("sfo.") && seen.add(next)) {
                 Stream.of(next.getClass().getDeclaredFields())
@@ -30,7 +35,7 @@ public final class Internals {
                         .forEach(queue::add);
             }
         }
-        return type.cast(queue.element());
+        return Optional.ofNullable(queue.peek()).map(type::cast);
     }
 
     /** The parts of one volume of a {@code DrbdMirror} or a {@code QemuMirror}. */

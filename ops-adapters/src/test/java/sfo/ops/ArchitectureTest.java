@@ -10,20 +10,41 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.time.Clock;
+import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Stream;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.engine.Executor;
+import sfo.ops.volume.engine.VolumeFacts;
+import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.state.Evidence;
+import sfo.ops.volume.state.Marker;
+import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
 
 /** The dependency rules of the adapters. */
 @AnalyzeClasses(packages = "sfo.ops", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
+    private static final String ENGINES = "sfo.ops.volume.(drbd|qemu)..";
     private static final String STORAGE_RULES = "sfo.ops.volume.*.rules";
 
     @ArchTest
@@ -86,10 +107,105 @@ class ArchitectureTest {
                             "java.util.regex",
                             "java.util.stream",
                             "org.jspecify..")
-                    .or(belongToAnyOf(Evidence.class, MirrorRecord.class)))
+                    .or(belongToAnyOf(
+                            Evidence.class,
+                            MirrorRecord.class,
+                            Marker.class,
+                            Decision.class,
+                            VolumeFacts.class,
+                            Executor.Rule.class)))
             .andShould()
             .onlyDependOnClassesThat(
                     not(belongToAnyOf(System.class, Thread.class, Clock.class, Random.class, UUID.class)));
+
+    @ArchTest
+    static final ArchRule theEnginesDependDownwards = layeredArchitecture()
+            .consideringOnlyDependenciesInLayers()
+            .layer("engine")
+            .definedBy("sfo.ops.volume.(drbd|qemu)")
+            .layer("provisioning")
+            .definedBy(inEngines("provisioning"))
+            .layer("commands")
+            .definedBy(inEngines("commands"))
+            .layer("facts")
+            .definedBy(inEngines("facts"))
+            .layer("host")
+            .definedBy("sfo.ops.volume.drbd.kernel", "sfo.ops.volume.qemu.daemon")
+            .layer("rules")
+            .definedBy(inEngines("rules"))
+            .whereLayer("engine")
+            .mayNotBeAccessedByAnyLayer()
+            .whereLayer("provisioning")
+            .mayOnlyBeAccessedByLayers("engine")
+            .whereLayer("commands")
+            .mayOnlyBeAccessedByLayers("engine", "provisioning")
+            .whereLayer("facts")
+            .mayOnlyBeAccessedByLayers("engine", "provisioning", "commands")
+            .whereLayer("rules")
+            .mayNotAccessAnyLayer();
+
+    private static String inEngines(String layer) {
+        return "sfo.ops.volume.(drbd|qemu)." + layer;
+    }
+
+    private static String sourceFile(JavaClass type) {
+        return type.getPackageName() + "." + type.getSourceCodeLocation().getSourceFileName();
+    }
+
+    @ArchTest
+    static final ArchRule theFilesOfAnEngineFormNoCycle = slices().assignedFrom(new SliceAssignment() {
+                @Override
+                public SliceIdentifier getIdentifierOf(JavaClass type) {
+                    return resideInAPackage(ENGINES).test(type)
+                            ? SliceIdentifier.of(sourceFile(type))
+                            : SliceIdentifier.ignore();
+                }
+
+                @Override
+                public String getDescription() {
+                    return "the files of the engines";
+                }
+            })
+            .should()
+            .beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule onlyCommandsAndProvisioningStoreRecords = noClasses()
+            .that()
+            .resideInAPackage(ENGINES)
+            .and()
+            .resideOutsideOfPackages(inEngines("commands"), inEngines("provisioning"))
+            .should()
+            .callMethod(RecordFile.class, "save", MirrorRecord.class)
+            .orShould()
+            .callMethod(Records.class, "save", MirrorRecord.class)
+            .orShould()
+            .callMethod(MarkerFile.class, "set")
+            .orShould()
+            .callMethod(MarkerFile.class, "clear");
+
+    /** A collaborator is an object of the engine that is no mere value. It is read only in the file that holds it. */
+    @ArchTest
+    static void noClassOfAnEngineHandsOutItsCollaborators(JavaClasses classes) {
+        DescribedPredicate<JavaClass> collaborator = resideInAPackage(ENGINES)
+                .and(not(resideInAPackage(STORAGE_RULES)))
+                .and(JavaClass.Predicates.TOP_LEVEL_CLASSES)
+                .or(belongToAnyOf(RecordFile.class, Exec.class));
+        List<JavaField> held = classes.that(resideInAPackage(ENGINES)).stream()
+                .flatMap(type -> type.getFields().stream())
+                .filter(field -> collaborator.test(field.getRawType()))
+                .toList();
+
+        assertThat(held).isNotEmpty().allSatisfy(field -> {
+            Stream<JavaAccess<?>> readers = Stream.concat(
+                    field.getAccessesToSelf().stream(),
+                    field.getOwner().tryGetMethod(field.getName()).stream()
+                            .flatMap(getter -> getter.getAccessesToSelf().stream()));
+            assertThat(readers.map(access -> sourceFile(access.getOriginOwner())))
+                    .as(field.getFullName())
+                    .isSubsetOf(sourceFile(field.getOwner()));
+        });
+    }
 
     /** These methods of a record read the clock or the boot ID. */
     @ArchTest

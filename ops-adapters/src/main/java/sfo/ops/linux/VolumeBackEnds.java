@@ -29,9 +29,7 @@ import sfo.ops.volume.disk.ErrorCounters;
 import sfo.ops.volume.disk.FlushSpeed;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.FileSystemGrowth;
-import sfo.ops.volume.qemu.QemuGrowth;
 import sfo.ops.volume.qemu.QemuMirror;
-import sfo.ops.volume.qemu.ReplicaCopy;
 import sfo.ops.volume.repair.RepairLog;
 import sfo.ops.volume.sendreceive.SnapshotMirror;
 import sfo.ops.volume.shared.SharedDisk;
@@ -57,7 +55,6 @@ public final class VolumeBackEnds implements Mirror {
     private final SharedDisk shared;
     private final SnapshotMirror snapshots;
 
-    private final QemuGrowth ownGrowth;
     private final VolumeGrowth growth;
     private final EngineConversion conversion;
     private final Exec exec;
@@ -72,10 +69,10 @@ public final class VolumeBackEnds implements Mirror {
             BiFunction<String, String, Path> mountPoints,
             Exec exec) {
         this.exec = exec;
-        this.ownGrowth = new QemuGrowth(own);
+
         this.growth = new VolumeGrowth(
                 growing,
-                ownGrowth,
+                own,
                 (group, volume) -> backEnd(volume).growth().apply(group),
                 new FileSystemGrowth(exec, this::disk, mountPoints));
         this.conversion = new EngineConversion(own.appliance(), own, drbd);
@@ -96,7 +93,7 @@ public final class VolumeBackEnds implements Mirror {
         return volume.kind().accept(new VolumeKind.Visitor<>() {
             @Override
             public BackEnd builtIn(VolumeKind.BuiltIn kind) {
-                return new BackEnd(own, group -> own.disk(group, volume.name()), _ -> ownGrowth);
+                return new BackEnd(own, group -> own.disk(group, volume.name()), group -> own.growth(group, volume));
             }
 
             @Override
@@ -183,14 +180,14 @@ public final class VolumeBackEnds implements Mirror {
     public PointInTimeCopy copy(String group, Volume volume, Path scratch, Path run) {
         return volume.managedDrbd().isPresent()
                 ? drbd.copy(group, volume, false, scratch, run)
-                : new ReplicaCopy(own, group, volume, scratch, run);
+                : own.copy(group, volume, false, scratch, run);
     }
 
     /** Like {@link #copy}, for a volume that is served here. */
     public PointInTimeCopy copyOfPrimary(String group, Volume volume, Path scratch, Path run) {
         return volume.managedDrbd().isPresent()
                 ? drbd.copy(group, volume, true, scratch, run)
-                : ReplicaCopy.ofPrimary(own, group, volume, scratch, run);
+                : own.copy(group, volume, true, scratch, run);
     }
 
     /** Snapshots of a volume's blocks, if its engine takes any. */

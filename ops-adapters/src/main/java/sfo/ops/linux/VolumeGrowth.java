@@ -16,7 +16,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.fs.FileSystemGrowth;
-import sfo.ops.volume.qemu.QemuGrowth;
+import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.repair.Replica;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Reason;
@@ -29,14 +29,14 @@ import sfo.protocol.model.Volume;
  */
 final class VolumeGrowth implements Growth {
     private final Path directory;
-    private final QemuGrowth builtIn;
+    private final QemuMirror builtIn;
     private final BiFunction<String, Volume, DeviceGrowth> devices;
     private final FileSystemGrowth fileSystems;
     private final Map<Path, String> failures = new ConcurrentHashMap<>();
 
     VolumeGrowth(
             Path directory,
-            QemuGrowth builtIn,
+            QemuMirror builtIn,
             BiFunction<String, Volume, DeviceGrowth> devices,
             FileSystemGrowth fileSystems) {
         this.directory = directory;

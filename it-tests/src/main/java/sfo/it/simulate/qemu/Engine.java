@@ -1,14 +1,15 @@
 package sfo.it.simulate.qemu;
 
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.engine.Executor;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Command;
 import sfo.ops.volume.qemu.rules.CopyFacts;
-import sfo.ops.volume.qemu.rules.Decision;
 import sfo.ops.volume.qemu.rules.ExportName;
 import sfo.ops.volume.qemu.rules.Job;
 import sfo.ops.volume.qemu.rules.PrimaryRules;
@@ -16,6 +17,7 @@ import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.qemu.rules.RoleRules;
 import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.Evidence;
+import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
@@ -26,7 +28,7 @@ import sfo.protocol.model.Target;
  * Takes the place of {@code QemuMirror} in one run of an agent. It gathers facts from the model, calls the product's
  * rules, and carries out their decisions.
  */
-final class Engine {
+final class Engine implements Executor.Host<CopyFacts, Command> {
     /** Where the agent dies in the next decision that changes the record. */
     enum Crash {
         NEVER,
@@ -66,7 +68,8 @@ final class Engine {
         }
     }
 
-    CopyFacts facts() {
+    @Override
+    public CopyFacts facts() {
         MirrorRecord record = machine.record;
         Instant lastAlive = machine.lastAlive.isAfter(record.since()) ? machine.lastAlive : record.since();
         return new CopyFacts(record, pair.now(), machine.boot, lastAlive, machine.daemon != null, connected);
@@ -239,21 +242,26 @@ final class Engine {
 
     // --- The executor
 
-    private void execute(Decision correct) throws Refused {
-        Decision decision = pair.mutation.apply(machine.record, correct);
-        if (decision.refusal().isPresent()) {
-            throw new Refused(decision.refusal().get());
+    private void execute(Decision<Command> correct) throws Refused {
+        try {
+            Executor.run(this, _ -> pair.mutation.apply(machine.record, correct), facts());
+        } catch (HostException e) {
+            throw new Refused(String.valueOf(e.getMessage()));
         }
-        MirrorRecord next = decision.record();
-        run(decision.preparations(), next);
-        if (!next.equals(machine.record)) {
-            crashAt(Crash.BEFORE_STORING);
-            everLinked &= next.session().equals(machine.record.session());
-            machine.record = next;
-            pair.ledger.onStored(machine);
-            crashAt(Crash.AFTER_STORING);
-        }
-        run(decision.commands(), next);
+    }
+
+    @Override
+    public void save(MirrorRecord next) throws Refused {
+        crashAt(Crash.BEFORE_STORING);
+        everLinked &= next.session().equals(machine.record.session());
+        machine.record = next;
+        pair.ledger.onStored(machine);
+        crashAt(Crash.AFTER_STORING);
+    }
+
+    @Override
+    public void mark(Marker marker, boolean set) {
+        throw new AssertionError("the built-in mirror has no markers");
     }
 
     private void crashAt(Crash point) throws Refused {
@@ -263,14 +271,10 @@ final class Engine {
         }
     }
 
-    private void run(List<Command> commands, MirrorRecord next) throws Refused {
-        for (Command command : commands) {
-            run(command.kind(), command.name(), next);
-        }
-    }
-
-    private void run(Command.Kind kind, String name, MirrorRecord next) throws Refused {
-        switch (kind) {
+    @Override
+    public void run(Command command, CopyFacts facts, MirrorRecord next) throws Refused {
+        String name = command.argument();
+        switch (command.kind()) {
             case SAVE_SPLIT_BRAIN_COPY -> machine.splitBrainCopies |= machine.disk;
             case OPEN_EXPORT -> machine.startDaemon().export = name;
             case CLOSE_EXPORT -> closeExport();
@@ -313,6 +317,7 @@ final class Engine {
             case STOP_RESYNC -> stopResync();
             // The model has one volume, one version of QEMU, no front end, and no pause between attempts.
             case CUT_OTHER_LINKS, CUT_OTHER_LINKS_OR_WAIT, STOP_OUTDATED_DAEMON, FORGET_FRONT_END, COUNT_FAILURE -> {}
+            default -> throw new AssertionError("the model lacks " + command);
         }
     }
 

@@ -3,7 +3,8 @@ package sfo.it.simulate.qemu;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import sfo.ops.volume.qemu.rules.Decision;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.qemu.rules.Command;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
@@ -14,7 +15,7 @@ final class Pair {
     interface Mutation {
         Mutation NONE = (before, decision) -> decision;
 
-        Decision apply(MirrorRecord before, Decision decision);
+        Decision<Command> apply(MirrorRecord before, Decision<Command> decision);
     }
 
     final Setup setup;

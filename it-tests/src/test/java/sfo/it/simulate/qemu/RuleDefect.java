@@ -8,11 +8,13 @@ import static sfo.it.simulate.qemu.Violation.Property.WRITES_ARE_SERVED;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Command;
 import sfo.ops.volume.qemu.rules.Command.Kind;
-import sfo.ops.volume.qemu.rules.Decision;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -41,39 +43,41 @@ enum RuleDefect implements Pair.Mutation {
     }
 
     @Override
-    public Decision apply(MirrorRecord before, Decision correct) {
+    public Decision<Command> apply(MirrorRecord before, Decision<Command> correct) {
         MirrorRecord next = correct.record();
         boolean demotes = before.role() == Role.PRIMARY && next.role() == Role.IDLE;
         return switch (this) {
             case SAVES_NO_SPLIT_BRAIN_COPY -> without(correct, Kind.SAVE_SPLIT_BRAIN_COPY);
             case ENDS_A_HELD_LINK -> replace(correct, Kind.REPORT_LINK_DOWN, Kind.END_LINK);
             case DEMOTION_FORGETS_STANDALONE_WRITES ->
-                demotes && next.sync() == Sync.SOLO ? storing(correct, in(next, Sync.LOST)) : correct;
+                demotes && next.sync() == Sync.SOLO ? storing(before, correct, in(next, Sync.LOST)) : correct;
             case SENDS_A_DELTA_WITHOUT_A_BITMAP -> replace(correct, Kind.START_COMPARISON, Kind.START_DELTA);
             case TRUSTS_A_READY_JOB ->
-                correct.commands().equals(List.of(Kind.COUNT_FAILURE.command(), Kind.END_LINK.command()))
-                        ? only(in(next, Sync.REPLICATING))
+                commands(correct).equals(List.of(Kind.COUNT_FAILURE, Kind.END_LINK))
+                        ? only(before, in(next, Sync.REPLICATING))
                         : correct;
-            case RESTORED_REPLICA_KEEPS_ITS_SESSION -> next.sync() == Sync.OUTDATED ? only(before) : correct;
+            case RESTORED_REPLICA_KEEPS_ITS_SESSION -> next.sync() == Sync.OUTDATED ? only(before, before) : correct;
             case MARKS_COPIES_EQUAL_BEFORE_THE_LAST_WRITE ->
-                correct.commands().contains(Kind.ADD_BITMAP.of(Bitmaps.ORDERLY))
+                commands(correct).contains(Kind.ADD_BITMAP.of(Bitmaps.ORDERLY))
                         ? decision(
+                                before,
                                 List.of(Kind.ADD_BITMAP.of(Bitmaps.ORDERLY)),
                                 next,
-                                except(correct.commands(), Kind.ADD_BITMAP))
+                                except(commands(correct), Kind.ADD_BITMAP))
                         : correct;
             case STORES_AN_OFFER_BEFORE_CLOSING_THE_OLD_EXPORT ->
-                correct.commands().stream().anyMatch(command -> command.kind() == Kind.OPEN_EXPORT)
+                commands(correct).stream().anyMatch(command -> command.kind() == Kind.OPEN_EXPORT)
                         ? decision(
-                                except(correct.preparations(), Kind.CLOSE_EXPORT),
+                                before,
+                                except(correct.stages().getFirst().commands(), Kind.CLOSE_EXPORT),
                                 next,
-                                Stream.concat(Stream.of(Kind.CLOSE_EXPORT.command()), correct.commands().stream())
+                                Stream.concat(Stream.of(Kind.CLOSE_EXPORT), commands(correct).stream())
                                         .toList())
                         : correct;
             case LOST_REPLICA_STAYS_CONNECTED ->
                 before.sync() == Sync.LOST && next.equals(before) ? without(correct, Kind.CLOSE_EXPORT) : correct;
             case DEMOTION_FORGETS_A_BLOCKING_LINK ->
-                demotes ? storing(correct, next.linked("", "", Optional.empty())) : correct;
+                demotes ? storing(before, correct, next.linked("", "", Optional.empty())) : correct;
         };
     }
 
@@ -81,31 +85,48 @@ enum RuleDefect implements Pair.Mutation {
         return record.was(record.role(), sync, record.since(), record.boot());
     }
 
-    private static Decision decision(List<Command> preparations, MirrorRecord record, List<Command> commands) {
-        return new Decision(preparations, record, commands, Optional.empty());
+    private static List<Command> commands(Decision<Command> decision) {
+        return decision.stages().getLast().commands();
     }
 
-    private static Decision only(MirrorRecord record) {
-        return decision(List.of(), record, List.of());
+    private static Decision<Command> decision(
+            MirrorRecord before, List<Command> preparations, MirrorRecord record, List<Command> commands) {
+        return new Decision<>(
+                List.of(
+                        new Decision.Stage<>(before, Set.of(), preparations),
+                        new Decision.Stage<>(record, Set.of(), commands)),
+                false,
+                Optional.empty());
     }
 
-    private static Decision storing(Decision correct, MirrorRecord record) {
-        return decision(correct.preparations(), record, correct.commands());
-    }
-
-    private static Decision without(Decision correct, Kind kind) {
-        return new Decision(
-                except(correct.preparations(), kind),
-                correct.record(),
-                except(correct.commands(), kind),
+    private static Decision<Command> changing(Decision<Command> correct, UnaryOperator<List<Command>> change) {
+        return new Decision<>(
+                correct.stages().stream()
+                        .map(stage ->
+                                new Decision.Stage<>(stage.record(), stage.markers(), change.apply(stage.commands())))
+                        .toList(),
+                false,
                 correct.refusal());
     }
 
-    private static Decision replace(Decision correct, Kind kind, Kind wrong) {
-        List<Command> commands = correct.commands().stream()
-                .map(command -> command.kind() == kind ? wrong.command() : command)
-                .toList();
-        return new Decision(correct.preparations(), correct.record(), commands, correct.refusal());
+    private static Decision<Command> only(MirrorRecord before, MirrorRecord record) {
+        return decision(before, List.of(), record, List.of());
+    }
+
+    private static Decision<Command> storing(MirrorRecord before, Decision<Command> correct, MirrorRecord record) {
+        return decision(before, correct.stages().getFirst().commands(), record, commands(correct));
+    }
+
+    private static Decision<Command> without(Decision<Command> correct, Kind kind) {
+        return changing(correct, commands -> except(commands, kind));
+    }
+
+    private static Decision<Command> replace(Decision<Command> correct, Kind kind, Kind wrong) {
+        return changing(
+                correct,
+                commands -> commands.stream()
+                        .map(command -> command.kind() == kind ? wrong : command)
+                        .toList());
     }
 
     private static List<Command> except(List<Command> commands, Kind kind) {

@@ -2,16 +2,18 @@ package sfo.ops.volume.qemu;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
@@ -30,45 +32,61 @@ final class KeyRenewal {
 
     private record Failure(long nanos, String why) {}
 
-    private final QemuMirror mirror;
-    private final Map<QemuVolume, Failure> failures = new ConcurrentHashMap<>();
+    private volatile @Nullable Failure lastFailure;
+    private final RecordFile file;
+    private final CoreDaemon core;
+    private final DaemonKeys keys;
+    private final QemuObserver observer;
+    private final QemuInspection inspection;
+    private final Secondary secondary;
 
-    KeyRenewal(QemuMirror mirror) {
-        this.mirror = mirror;
+    KeyRenewal(
+            RecordFile file,
+            CoreDaemon core,
+            DaemonKeys keys,
+            QemuObserver observer,
+            QemuInspection inspection,
+            Secondary secondary) {
+        this.file = file;
+        this.core = core;
+        this.keys = keys;
+        this.observer = observer;
+        this.inspection = inspection;
+        this.secondary = secondary;
     }
 
     /** Call with the volume locked, after it was examined. */
-    void apply(QemuVolume side) throws HostException {
-        MirrorRecord record = side.record().orElse(null);
-        if (record == null || !isOutdated(side, record)) {
-            failures.remove(side);
+    void apply() throws HostException {
+        MirrorRecord record = file.record().orElse(null);
+        if (record == null || !isOutdated(record)) {
+            lastFailure = null;
             return;
         }
-        Failure last = failures.get(side);
+        Failure last = lastFailure;
         if (last != null && System.nanoTime() - last.nanos() < RETRY.toNanos()) {
             return;
         }
         try {
-            if (renew(side, record, Call.within(LIMIT))) {
-                LOG.info("The mirror of {}/{} now uses the renewed certificate", side.group, side.name);
+            if (renew(record, Call.within(LIMIT))) {
+                LOG.info("The mirror of {}/{} now uses the renewed certificate", file.group, file.volume);
             }
         } catch (HostException e) {
             String why = String.valueOf(e.getMessage());
             if (last == null || !last.why().equals(why)) {
-                LOG.warn("The mirror of {}/{} still uses the previous certificate: {}", side.group, side.name, why);
+                LOG.warn("The mirror of {}/{} still uses the previous certificate: {}", file.group, file.volume, why);
             }
-            failures.put(side, new Failure(System.nanoTime(), why));
+            lastFailure = new Failure(System.nanoTime(), why);
         }
     }
 
-    private static boolean isOutdated(QemuVolume side, MirrorRecord record) throws HostException {
+    private boolean isOutdated(MirrorRecord record) throws HostException {
         boolean linked =
                 record.sync() == Sync.REPLICATING || record.sync() == Sync.BLOCKED || record.sync() == Sync.LOST;
-        if (record.volume().onLinkLoss() != Volume.LinkLoss.BLOCK || !linked || !side.coreDaemon.running()) {
+        if (record.volume().onLinkLoss() != Volume.LinkLoss.BLOCK || !linked || !core.running()) {
             return false;
         }
-        side.core.keys().assumeHeld(endpoint(record));
-        return !side.core.keys().holdsCurrent(endpoint(record));
+        keys.assumeHeld(endpoint(record));
+        return !keys.holdsCurrent(endpoint(record));
     }
 
     private static String endpoint(MirrorRecord record) {
@@ -81,36 +99,36 @@ final class KeyRenewal {
      *
      * @return false if the renewal must wait
      */
-    private boolean renew(QemuVolume side, MirrorRecord record, Call call) throws HostException {
+    private boolean renew(MirrorRecord record, Call call) throws HostException {
         if (record.role() == Role.PRIMARY) {
-            side.examine(call);
-            boolean renewed = side.needRecord().sync() == Sync.REPLICATING
-                    && side.connected()
+            inspection.examine(call);
+            boolean renewed = file.need().sync() == Sync.REPLICATING
+                    && observer.connected()
                     && record.target().isPresent()
-                    && side.core.reconnectRemote(record.target().get(), call);
+                    && core.reconnectRemote(record.target().get(), call);
             if (renewed) {
                 // Examine the volume again, because that sets the timeout on the new socket.
-                side.examine(call);
+                inspection.examine(call);
             }
             return renewed;
         }
         if (record.sync() != Sync.LOST
-                || side.connected()
-                || !SecondaryRules.mayWait(side.facts(), record.volume(), record.claim())) {
+                || observer.connected()
+                || !SecondaryRules.mayWait(observer.facts(), record.volume(), record.claim())) {
             return false;
         }
-        Secondary.open(mirror, side, record.volume(), record.claim(), false, call);
+        secondary.open(record.volume(), record.claim(), false, call);
         return true;
     }
 
     /** Warns if the daemon could not be given the renewed certificate, and its current certificate expires soon. */
-    Optional<Reason> finding(QemuVolume side, String appliance) throws HostException {
-        Failure failure = failures.get(side);
+    Optional<Reason> finding(String appliance) throws HostException {
+        Failure failure = lastFailure;
         if (failure == null) {
             return Optional.empty();
         }
-        Instant expiry = side.core.keys().heldExpiry(endpoint(side.needRecord()));
-        String volume = side.group + "/" + side.name;
+        Instant expiry = keys.heldExpiry(endpoint(file.need()));
+        String volume = file.group + "/" + file.volume;
         return Instant.now().plus(NOTICE).isBefore(expiry)
                 ? Optional.empty()
                 : Optional.of(ReasonCode.CERTIFICATE_EXPIRING.warns(

@@ -3,41 +3,55 @@ package sfo.ops.volume.qemu;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.PathMtu;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.PrimaryRole;
-import sfo.ops.volume.qemu.link.RetryPause;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.qemu.commands.QemuHost;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.daemon.MirrorJobs;
+import sfo.ops.volume.qemu.facts.QemuDisk;
+import sfo.ops.volume.qemu.facts.QemuObserver;
+import sfo.ops.volume.qemu.facts.RetryPause;
+import sfo.ops.volume.qemu.facts.StallWatch;
+import sfo.ops.volume.qemu.facts.VoteHold;
 import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.Command;
 import sfo.ops.volume.qemu.rules.CopyFacts;
-import sfo.ops.volume.qemu.rules.Decision;
+import sfo.ops.volume.qemu.rules.GrowthRules;
 import sfo.ops.volume.qemu.rules.PrimaryRules;
 import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
-import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
-/**
- * Gathers the facts for {@link PrimaryRules} and {@link ResyncRules}, and acts on a primary's link. Call with the
- * {@link QemuVolume} locked.
- */
-final class Primary {
-    private Primary() {}
-
-    static void connect(
-            QemuMirror mirror, QemuVolume side, ResyncRules.Request request, Mirror.OtherSide other, Call call)
-            throws HostException {
-        side.examine(call);
-        CopyFacts facts = side.facts();
+/** The agent's requests about a primary's link. Each gathers the facts, and runs a rule. Call with the volume locked. */
+record Primary(
+        Exec exec,
+        RecordFile file,
+        CoreDaemon core,
+        MirrorJobs jobs,
+        VoteHold vote,
+        StallWatch stalls,
+        RetryPause retries,
+        QemuDisk local,
+        QemuObserver observer,
+        QemuHost host,
+        QemuInspection inspection) {
+    void connect(ResyncRules.Request request, Mirror.OtherSide other, Call call) throws HostException {
+        inspection.examine(call);
+        CopyFacts facts = observer.facts();
         Volume volume = request.volume();
         Claims.refuseStale(facts.record(), request.claim());
         if (ResyncRules.isRepeated(facts, request)
-                && (side.resyncing() || side.jobs.mirror(call).runs())) {
+                && (host.isResyncing() || jobs.mirror(call).runs())) {
             return;
         }
         Optional<String> refusal = ResyncRules.refusal(facts, request);
@@ -45,126 +59,100 @@ final class Primary {
             throw new HostException(refusal.get());
         }
         if (!request.equal()) {
-            boolean whole = ResyncRules.method(request, side.bitmaps(call)) != ResyncRules.Method.DELTA;
-            new QemuHealth(mirror, side, volume).needReadable(whole, call);
+            boolean whole = ResyncRules.method(request, observer.bitmaps(call)) != ResyncRules.Method.DELTA;
+            local.needReadable(volume, whole, call);
             if (facts.record().sync() == Sync.BLOCKED) {
                 // Clients already wait, and only the resync releases them.
-                side.stalls.endPause();
+                stalls.endPause();
             }
-            refuseAnotherStall(mirror, side, request.target(), call);
+            refuseAnotherStall(request.target(), call);
             if (facts.record().sync() == Sync.REPLICATING) {
-                side.vote.awaitRelease();
+                vote.awaitRelease();
             }
         }
-        side.stalls.reset();
-        if (side.core.bytes(call) < volume.bytes()) {
-            // The link broke before the volume had grown, so restart the daemon with the new size. The restart loses
-            // the bitmaps, so the resync compares the copies.
-            side.stopResync(call);
-            side.jobs.endJobs(call);
-            side.save(side.needRecord().of(volume));
-            side.frozen.during(call, () -> {
-                side.core.stopExport(call);
-                new PrimaryAdapter(mirror).serve(side, volume, call);
-                return volume;
-            });
+        stalls.reset();
+        if (core.bytes(call) < volume.bytes()) {
+            host.execute(GrowthRules.catchUp(observer.facts(), volume), call);
         }
-        Decision decision = ResyncRules.begin(side.facts(), request, side.bitmaps(call));
-        new DecisionExecutor(mirror, side, decision, other, call).run();
-        if (!side.resyncing()) {
-            side.examine(call);
+        Decision<Command> decision = ResyncRules.begin(observer.facts(), request, observer.bitmaps(call));
+        host.execute(decision, volume, other, call);
+        if (!host.isResyncing()) {
+            inspection.examine(call);
         }
     }
 
     /**
      * Refuses a resync that is unlikely to finish, because it would stall clients again and leave the replica unusable.
      */
-    private static void refuseAnotherStall(QemuMirror mirror, QemuVolume side, Target target, Call call)
-            throws HostException {
-        if (side.stalls.stalledRecently(System.nanoTime())) {
-            Optional<String> fault =
-                    PathMtu.fault(mirror.exec(), Namespace.OWN, Cidr.literal("replica", target.host()), call);
+    private void refuseAnotherStall(Target target, Call call) throws HostException {
+        if (stalls.stalledRecently(System.nanoTime())) {
+            Optional<String> fault = PathMtu.fault(exec, Namespace.OWN, Cidr.literal("replica", target.host()), call);
             if (fault.isPresent()) {
                 throw new HostException(fault.get());
             }
         }
-        if (side.retries.shouldPause(System.nanoTime())) {
+        if (retries.shouldPause(System.nanoTime())) {
             throw new HostException("the resync failed repeatedly; the next attempt follows within "
                     + RetryPause.LONGEST.toSeconds() + " s");
         }
-        if (side.stalls.shouldPause(System.nanoTime())) {
+        if (stalls.shouldPause(System.nanoTime())) {
             throw new HostException("the replica stalled repeatedly; the next attempt follows within a minute");
         }
     }
 
-    static void openLink(QemuMirror mirror, QemuVolume side, Volume volume, Target target, Call call)
-            throws HostException {
-        boolean held = side.vote.onNewLink();
-        boolean block = volume.onLinkLoss() == Volume.LinkLoss.BLOCK;
-        long wait = block || held ? CoreDaemon.FOREVER_SECONDS : Timings.WRITE_HOLD.toSeconds();
-        mirror.instant().mend(side);
-        side.core.connectRemote(target, wait, call);
-        Secondary.boundSilence(side);
-    }
-
     /** @param unused whether no client can write to the volume */
-    static void disconnect(QemuVolume side, boolean unused, Call call) throws HostException {
-        side.examine(call);
-        CopyFacts facts = side.facts();
+    void disconnect(boolean unused, Call call) throws HostException {
+        inspection.examine(call);
+        CopyFacts facts = observer.facts();
         // An operator who enables the mirror again expects an attempt at once.
-        side.stalls.endPause();
-        boolean held = side.vote.isLost();
+        stalls.endPause();
+        boolean held = vote.isLost();
         boolean inOrder = facts.isRunningPrimary() && facts.record().sync() == Sync.REPLICATING && !held;
-        side.execute(
-                PrimaryRules.disconnect(facts, unused, held, inOrder ? side.bitmaps(call) : Bitmaps.UNKNOWN), call);
+        host.execute(
+                PrimaryRules.disconnect(facts, unused, held, inOrder ? observer.bitmaps(call) : Bitmaps.UNKNOWN), call);
     }
 
     /** See {@link Mirror#endLink}. */
-    static void endLink(
-            QemuMirror mirror, QemuVolume side, String link, Optional<PrimaryRole.WhilePaused> first, Call call)
-            throws HostException {
-        side.examine(call);
-        MirrorRecord record = side.needRecord();
+    void endLink(String link, Optional<PrimaryRole.WhilePaused> first, Call call) throws HostException {
+        inspection.examine(call);
+        MirrorRecord record = file.need();
         if (record.role() != Role.PRIMARY || !record.session().equals(link) || record.sync() == Sync.SOLO) {
             return;
         }
-        Optional<Target> paused = side.replicatesTo().filter(any -> first.isPresent());
-        if (paused.isPresent()) {
-            mirror.instant().cut(side, paused.get());
+        boolean paused = first.isPresent() && observer.replicatesTo().isPresent();
+        if (paused) {
+            host.execute(PrimaryRules.pause(observer.facts()), call);
         }
         if (first.isPresent()) {
             first.get().run();
         }
-        if (paused.isPresent() || side.vote.isLost()) {
-            side.execute(PrimaryRules.abandon(side.facts()), call);
+        if (paused || vote.isLost()) {
+            host.execute(PrimaryRules.abandon(observer.facts()), call);
         } else {
-            disconnect(side, false, call);
+            disconnect(false, call);
         }
-        side.vote.release();
-    }
-
-    /**
-     * Stops the mirror. A time limit is needed with a write hold: if the link broke now, the last flush would wait
-     * forever.
-     */
-    static void drainMirror(QemuVolume side, Volume volume, Call call) throws HostException {
-        boolean bounded = volume.onLinkLoss() == Volume.LinkLoss.SOLO && !volume.mirrorsAsynchronously();
-        try {
-            side.jobs.endMirror(bounded ? Call.within(Timings.PRIMARY_TIMEOUT.plus(Timings.WRITE_HOLD)) : call);
-        } catch (HostException e) {
-            if (bounded) {
-                side.endLink(call);
-            }
-            throw e;
-        }
+        host.execute(PrimaryRules.release(observer.facts(), file.need().session(), false, false), call);
     }
 
     /** Releases the writes that the policy BLOCK is holding for a replica that no longer exists. */
-    static void stopWaiting(QemuVolume side, Call call) throws HostException {
-        side.examine(call);
-        if (side.needRecord().sync() == Sync.BLOCKED) {
-            side.vote.awaitRelease();
+    private void stopWaiting(Call call) throws HostException {
+        inspection.examine(call);
+        if (file.need().sync() == Sync.BLOCKED) {
+            vote.awaitRelease();
         }
-        side.execute(PrimaryRules.stopWaiting(side.facts()), call);
+        host.execute(PrimaryRules.stopWaiting(observer.facts()), call);
+    }
+
+    void releaseWrites(String link, boolean discardable, Call call) throws HostException {
+        inspection.examine(call);
+        host.execute(PrimaryRules.release(observer.facts(), link, vote.isLost(), discardable), call);
+    }
+
+    void distrust(Call call) throws HostException {
+        if (observer.facts().isRunningPrimary()) {
+            stopWaiting(call);
+            retries.reset();
+            host.execute(PrimaryRules.distrust(observer.facts(), observer.bitmaps(call)), call);
+        }
     }
 }

@@ -1,22 +1,23 @@
 package sfo.ops.volume.qemu;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.Backing;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
-import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.engine.VolumeLock;
+import sfo.ops.volume.fs.FileSystemFreeze;
+import sfo.ops.volume.qemu.commands.QemuHost;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.daemon.FrontEnd;
+import sfo.ops.volume.qemu.facts.QemuObserver;
+import sfo.ops.volume.qemu.provisioning.BackingGrowth;
+import sfo.ops.volume.qemu.rules.GrowthRules;
 import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.state.MirrorRecord;
-import sfo.protocol.model.Claim;
-import sfo.protocol.model.MirrorState.Hold;
+import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
@@ -25,174 +26,93 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /**
- * Grows a volume of the built-in mirror. QEMU cannot resize a node that is exported or mirrored, so both core daemons are
- * restarted while writes are paused. No write is acknowledged in between, so the copies stay equal and need no resync.
+ * Grows a volume of the built-in mirror. Both core daemons are restarted while writes are paused. No write is acknowledged in
+ * between, so the copies stay equal and need no resync.
  */
-public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
-    /** How long after the link has ended a replica may still be reopened as identical to its primary. */
-    private static final Duration FRESH = Duration.ofSeconds(5);
-
+record QemuGrowth(
+        VolumeLock lock,
+        RecordFile file,
+        CoreDaemon core,
+        FrontEnd front,
+        FileSystemFreeze frozen,
+        QemuObserver observer,
+        QemuHost host,
+        BackingGrowth backing,
+        QemuInspection inspection,
+        Primary primary,
+        Roles roles)
+        implements DeviceGrowth {
     @Override
     public void check(String group, Volume volume, Call call) throws HostException {
-        mirror.with(group, volume.name(), side -> {
-            long current = side.needRecord().volume().bytes();
-            mirror.guard(side, volume.withBytes(current)).verify(call);
-            Backing backing = mirror.backing(group, volume);
-            if (backing.isDevice()) {
-                backing.needLargeEnough();
-                return;
-            }
-            try {
-                long free = Files.getFileStore(backing.path()).getUsableSpace();
-                if (free < volume.bytes() - current) {
-                    throw new HostException(backing.path() + " needs " + ((volume.bytes() - current) >> 20)
-                            + " MiB more, but its file system has " + (free >> 20) + " MiB free");
-                }
-            } catch (IOException e) {
-                throw new HostException("cannot determine the free space for " + backing.path() + ": " + e, e);
-            }
-        });
+        lock.run(() -> backing.check(volume, call));
     }
 
-    /** Enlarges the backing. The new part of a device is zeroed, so that a scrub finds it equal on both appliances. */
     @Override
     public void prepare(String group, Volume volume, long prepared, Call call) throws HostException {
-        mirror.with(group, volume.name(), side -> {
-            Volume current = side.needRecord().volume();
-            mirror.guard(side, volume.withBytes(current.bytes())).verify(call);
-            Backing backing = mirror.backing(group, volume);
-            long from = CoreDaemon.inWholeSectors(Math.max(current.bytes(), prepared));
-            side.protection.write(backing, call, () -> extend(side, backing, from, call));
-        });
-    }
-
-    private void extend(QemuVolume side, Backing backing, long from, Call call) throws HostException {
-        Volume volume = backing.volume();
-        if (!backing.isDevice()) {
-            backing.make();
-            Reservation reservation = mirror.reservation(side, volume);
-            if (reservation.isHeld()) {
-                reservation.make(call);
-            }
-        } else if (from < volume.bytes()) {
-            mirror.exec()
-                    .need(
-                            call,
-                            "fallocate",
-                            "--zero-range",
-                            "--offset",
-                            Long.toString(from),
-                            "--length",
-                            Long.toString(volume.bytes() - from),
-                            backing.path().toString());
-        }
+        lock.run(() -> backing.prepare(volume, prepared, call));
     }
 
     @Override
     public void resize(String group, Volume volume, Growth.Replica replica, Call call) throws HostException {
-        QemuVolume side = mirror.side(group, volume.name());
-        mirror.with(group, volume.name(), locked -> resumeInterruptedPause(locked, true, call));
-        if (side.core.bytes(call) < volume.bytes()) {
+        lock.run(() -> resumeInterruptedPause(call));
+        if (core.bytes(call) < volume.bytes()) {
             replica.confirm();
-            mirror.with(group, volume.name(), locked -> {
-                needReplicating(locked, call);
-                locked.frozen.during(call, () -> restartBothSides(locked, volume, replica, call));
+            lock.run(() -> {
+                needReplicating(call);
+                frozen.during(call, () -> restartBothSides(volume, replica, call));
             });
         }
-        mirror.with(group, volume.name(), locked -> {
-            needReplicating(locked, call);
-            locked.front.resize(volume.bytes(), call);
+        lock.run(() -> {
+            needReplicating(call);
+            front.resize(volume.bytes(), call);
         });
     }
 
-    /** @param holdFirst whether the write hold has yet to pass, because the link may have just ended */
-    private void resumeInterruptedPause(QemuVolume side, boolean holdFirst, Call call) throws HostException {
-        MirrorRecord record = side.needRecord();
-        if (record.role() != Role.PRIMARY || !side.front.isPresent()) {
-            throw new HostException("volume " + side.name + " is not served on this appliance");
+    private void resumeInterruptedPause(Call call) throws HostException {
+        MirrorRecord record = file.need();
+        if (record.role() != Role.PRIMARY || !front.isPresent()) {
+            throw new HostException("volume " + file.volume + " is not served on this appliance");
         }
-        if (!side.front.running() || !side.coreDaemon.running() || !side.core.servesFront(call)) {
-            if (holdFirst) {
-                awaitWriteHold(side, System.nanoTime());
-            }
-            new PrimaryAdapter(mirror)
-                    .apply(
-                            new PrimaryVolume(
-                                    side.group, record.volume(), record.claim().appliance(), record.claim()),
-                            call);
-        }
-    }
-
-    /** Lets the write hold pass, if an automatic failover relies on it instead of the replica vote (I4). */
-    private static void awaitWriteHold(QemuVolume side, long linkEndedAt) throws HostException {
-        if (side.hold.isSet() && side.vote.state(Role.PRIMARY, side.needRecord().sync()) == Hold.OFF) {
-            long end = linkEndedAt + Timings.WRITE_HOLD.toNanos();
-            while (end - System.nanoTime() > 0) {
-                LockSupport.parkNanos(end - System.nanoTime());
-            }
-        }
-    }
-
-    private static void needReplicating(QemuVolume side, Call call) throws HostException {
-        side.examine(call);
-        MirrorRecord record = side.needRecord();
-        if (record.role() != Role.PRIMARY || record.sync() != Sync.REPLICATING) {
-            throw new HostException("its replica is not up to date; see: sfo cdp show " + side.group);
-        }
-    }
-
-    private Target restartBothSides(QemuVolume side, Volume volume, Growth.Replica replica, Call call)
-            throws HostException {
-        MirrorRecord before = side.needRecord();
-        OptionalLong unlinkedSince = OptionalLong.empty();
-        try {
-            side.core.stopExport(call);
-            needReplicating(side, call);
-            Primary.disconnect(side, true, call);
-            unlinkedSince = OptionalLong.of(System.nanoTime());
-            side.save(side.needRecord().of(volume));
-            mirror.startCore(side, volume, call);
-            side.core.addBitmap(Bitmaps.since(before.session()), call);
-            Target target = replica.reopen(before.session());
-            unlinkedSince = OptionalLong.empty();
-            Primary.connect(
-                    mirror,
-                    side,
-                    new ResyncRules.Request(volume, before.claim(), target, true),
-                    Mirror.OtherSide.EQUAL,
+        if (!roles.serves(call)) {
+            roles.apply(
+                    new PrimaryVolume(
+                            file.group, record.volume(), record.claim().appliance(), record.claim()),
                     call);
-            while (side.needRecord().sync() == Sync.SYNCING) {
-                call.check("restarting the mirror of " + side.name);
-                side.examine(call);
+        }
+    }
+
+    private void needReplicating(Call call) throws HostException {
+        inspection.examine(call);
+        MirrorRecord record = file.need();
+        if (record.role() != Role.PRIMARY || record.sync() != Sync.REPLICATING) {
+            throw new HostException("its replica is not up to date; see: sfo cdp show " + file.group);
+        }
+    }
+
+    private Target restartBothSides(Volume volume, Growth.Replica replica, Call call) throws HostException {
+        MirrorRecord before = file.need();
+        try {
+            host.execute(GrowthRules.pause(observer.facts()), call);
+            needReplicating(call);
+            primary.disconnect(true, call);
+            host.execute(GrowthRules.restart(observer.facts(), volume, before.session()), call);
+            Target target = replica.reopen(before.session());
+            primary.connect(
+                    new ResyncRules.Request(volume, before.claim(), target, true), Mirror.OtherSide.EQUAL, call);
+            while (file.need().sync() == Sync.SYNCING) {
+                call.check("restarting the mirror of " + file.volume);
+                inspection.examine(call);
             }
-            needReplicating(side, call);
+            needReplicating(call);
             return target;
         } catch (HostException e) {
-            long linkEndedAt = unlinkedSince.orElseGet(System::nanoTime);
             // As after any link failure, wait before writing standalone, so that the standby sees this appliance alive
             // after the link has ended.
             LockSupport.parkNanos(Timings.PRIMARY_TIMEOUT.toNanos());
-            awaitWriteHold(side, linkEndedAt);
-            side.goesAlone();
+            host.execute(GrowthRules.fail(observer.facts()), call);
             throw e;
         } finally {
-            resumeInterruptedPause(side, false, Call.within(Duration.ofSeconds(30)));
+            resumeInterruptedPause(Call.within(Duration.ofSeconds(30)));
         }
-    }
-
-    /** See {@link Growth#reopen}. */
-    public Target reopen(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
-        Target[] opened = new Target[1];
-        mirror.with(group, volume.name(), side -> {
-            side.examine(call);
-            MirrorRecord record = side.needRecord();
-            boolean whole = record.sync() == Sync.REPLICATING || record.sync() == Sync.LOST;
-            boolean same = record.role() == Role.SECONDARY && record.session().equals(link);
-            if (!whole || !same || side.lastAlive(record).plus(FRESH).isBefore(Instant.now())) {
-                throw new HostException("the replica of volume " + side.name + " may no longer be up to date");
-            }
-            opened[0] = Secondary.open(mirror, side, volume, claim, true, call);
-        });
-        return opened[0];
     }
 }

@@ -2,9 +2,7 @@ package sfo.ops.volume.qemu;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -12,13 +10,18 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
-import sfo.ops.volume.disk.DiskErrors.Failure;
+import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.engine.VolumeLock;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.ErrorHold;
-import sfo.ops.volume.qemu.daemon.FailedRequests;
+import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.qemu.facts.LinkEvidence;
+import sfo.ops.volume.qemu.facts.QemuDisk;
+import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Fault;
-import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
@@ -27,22 +30,51 @@ import sfo.protocol.model.Volume;
 final class QemuHealth implements VolumeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(QemuHealth.class);
     private static final Duration ANSWER = Duration.ofSeconds(2);
-    private static final Duration BUSY = Duration.ofMillis(200);
     private static final Duration SLOW_FLUSH = Duration.ofSeconds(6);
 
-    private final QemuMirror mirror;
-    private final QemuVolume side;
-    private final Volume volume;
     private final DiskProbe disk;
     /** The daemon that the last diagnosis found unresponsive for no known reason. */
     private volatile Optional<StorageDaemon> suspect = Optional.empty();
 
-    QemuHealth(QemuMirror mirror, QemuVolume side, Volume volume) {
-        this.mirror = mirror;
-        this.side = side;
+    private final VolumeLock lock;
+    private final RecordFile file;
+    private final CoreDaemon core;
+    private final StorageDaemon fuse;
+    private final FrontEnd front;
+    private final ErrorHold errorHold;
+    private final DiskErrors errors;
+    private final LinkEvidence evidence;
+    private final QemuDisk local;
+    private final QemuObserver observer;
+    private final QemuInspection inspection;
+    private final Volume volume;
+
+    QemuHealth(
+            VolumeLock lock,
+            RecordFile file,
+            CoreDaemon core,
+            StorageDaemon fuse,
+            FrontEnd front,
+            ErrorHold errorHold,
+            DiskErrors errors,
+            LinkEvidence evidence,
+            QemuDisk local,
+            QemuObserver observer,
+            QemuInspection inspection,
+            Volume volume) {
+        this.lock = lock;
+        this.file = file;
+        this.core = core;
+        this.fuse = fuse;
+        this.front = front;
+        this.errorHold = errorHold;
+        this.errors = errors;
+        this.evidence = evidence;
+        this.local = local;
+        this.observer = observer;
+        this.inspection = inspection;
         this.volume = volume;
-        this.disk =
-                new DiskProbe(mirror.exec(), mirror.backing(side.group, volume).path());
+        this.disk = local.probe(volume);
     }
 
     @Override
@@ -54,7 +86,7 @@ final class QemuHealth implements VolumeHealth {
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
         Optional<Fault> fault = holdsError() ? Optional.of(heldError(call)) : findFault(symptom, call);
         if (fault.isEmpty() && symptom == Symptom.NONE) {
-            side.errorHold.onDiskWorks();
+            errorHold.onDiskWorks();
         }
         // Requests that wait for the replica or a daemon block a release even if the disk is dead rather than hung.
         // Report a hang, so that the caller disconnects the volume.
@@ -64,18 +96,18 @@ final class QemuHealth implements VolumeHealth {
 
     @Override
     public boolean holdsError() {
-        return side.errorHold.isHolding();
+        return errorHold.isHolding();
     }
 
     @Override
     public void passErrors() throws HostException {
-        side.errorHold.want(false);
+        errorHold.want(false);
     }
 
     private Fault heldError(Call call) throws HostException {
-        collectErrors(call);
-        Fault cause = inspectOpenDisk()
-                .or(() -> side.errors.fault(disk.path(), volume))
+        local.collectErrors(volume, call);
+        Fault cause = local.inspectOpenDisk(disk)
+                .or(() -> errors.fault(disk.path(), volume))
                 .orElseGet(() -> disk.fault(volume, "has failed a request", false));
         return Fault.Kind.DISK.fails(
                 volume.name(),
@@ -84,16 +116,16 @@ final class QemuHealth implements VolumeHealth {
 
     private Optional<Fault> findFault(Symptom symptom, Call call) throws HostException {
         Optional<Fault> fault = probe(symptom, call);
-        Optional<MirrorRecord> record = side.record();
+        Optional<MirrorRecord> record = file.record();
         if (record.isEmpty() || symptom == Symptom.STUCK) {
             return fault;
         }
-        collectErrors(call);
+        local.collectErrors(volume, call);
         if (fault.filter(found -> found.kind() == Fault.Kind.DISK).isPresent()) {
             return fault;
         }
-        side.errors.testReads(disk.path(), volume, System.nanoTime());
-        Optional<Fault> media = side.errors.fault(disk.path(), volume);
+        errors.testReads(disk.path(), volume, System.nanoTime());
+        Optional<Fault> media = errors.fault(disk.path(), volume);
         // If the disk has media errors and the replica is up to date, report a failed disk instead of repairing in
         // place. A repair would drop the good replica, or mirror a file system checker's changes from the bad disk to
         // it.
@@ -107,88 +139,9 @@ final class QemuHealth implements VolumeHealth {
         return fault.or(() -> media);
     }
 
-    /**
-     * Records the failed requests. Skips failures that a directly visible problem explains. That problem is reported as
-     * a separate fault, which clears as soon as the problem ends.
-     */
-    void collectErrors(Call call) throws HostException {
-        // Synchronize with the mirror's own probe, so that a diagnosis cannot miss an error that is being recorded.
-        synchronized (side.failedRequests) {
-            recordFailedRequests(call);
-        }
-    }
-
-    private void recordFailedRequests(Call call) throws HostException {
-        MirrorRecord record = side.needRecord();
-        boolean byKernel = record.role() == Role.PRIMARY && !side.front.daemon.running() && side.front.running();
-        List<FailedRequests.Request> failed = side.failedRequests.take(
-                disk.path(),
-                volume.bytes(),
-                side.coreDaemon.pid(),
-                byKernel ? Optional.of(side.front.disk()) : Optional.empty());
-        if (failed.isEmpty()
-                || inspectOpenDisk().isPresent()
-                || mirror.reservation(side, record.volume()).isExhausted(call)) {
-            return;
-        }
-        Failure write = record.role() == Role.SECONDARY ? Failure.REPLICA_WRITE : Failure.WRITE;
-        failed.forEach(
-                request -> side.errors.record(disk.path(), request.write() ? write : Failure.READ, request.cause()));
-    }
-
-    /**
-     * Fails the read of a bad sector, which the FUSE daemon would otherwise repeat forever while serving nothing else.
-     * Call with the volume locked.
-     */
-    static void endRepeatedRead(QemuVolume side) throws HostException {
-        // Do nothing while writes are held, because failNextRead rearranges QEMU's nodes and would wait for those
-        // writes.
-        if (side.failedRequests.takeDroppedRead()
-                && !side.waitsForReplica()
-                && side.front.daemon.running()
-                && !side.front.daemon.answers(Call.within(BUSY))
-                && !side.errorHold.onUnansweredError()) {
-            side.core.failNextRead(Call.within(ANSWER));
-        }
-    }
-
-    /**
-     * Reports a fault only if it concerns the disk that the daemon has open, because the path may now lead to a
-     * different disk.
-     */
-    private Optional<Fault> inspectOpenDisk() throws HostException {
-        Volume sized = side.needRecord().volume();
-        return disk.inspect(sized)
-                .filter(any -> disk.isShortFile(sized)
-                        || side.coreDaemon.pid().stream().allMatch(disk::isOpenIn));
-    }
-
-    /** Whether the disk has failed a request of this kind, and has not been proved to work since. */
-    boolean hasFailed(Failure failure, Call call) throws HostException {
-        collectErrors(call);
-        return side.errors.has(disk.path(), failure);
-    }
-
-    /**
-     * Refuses a resync that would leave the replica inconsistent, or fill it with the zeros that QEMU reads beyond the end
-     * of a disk.
-     *
-     * @param whole whether the resync reads the whole disk, and not only recent writes
-     */
-    void needReadable(boolean whole, Call call) throws HostException {
-        Optional<Fault> fault = inspectOpenDisk().filter(any -> disk.isShort(volume));
-        if (fault.isEmpty() && whole && hasFailed(Failure.READ, call)) {
-            fault = side.errors.fault(disk.path(), volume);
-        }
-        if (fault.isPresent()) {
-            throw new HostException(
-                    "a resync would damage the replica, because " + fault.get().text());
-        }
-    }
-
     private Optional<Fault> probe(Symptom symptom, Call call) throws HostException {
-        Optional<MirrorRecord> record = side.record();
-        if (symptom == Symptom.NONE || !side.coreDaemon.running()) {
+        Optional<MirrorRecord> record = file.record();
+        if (symptom == Symptom.NONE || !core.running()) {
             suspect = Optional.empty();
         }
         if (record.isPresent() && symptom == Symptom.STUCK) {
@@ -201,12 +154,10 @@ final class QemuHealth implements VolumeHealth {
         Volume sized = record.get().volume();
         // Ignore a stopped daemon while the volume is locked, because the lock's holder may be restarting it on
         // purpose.
-        boolean down = symptom != Symptom.UNUSED
-                && !(side.coreDaemon.running() && side.front.running())
-                && !side.lock.isLocked();
+        boolean down = symptom != Symptom.UNUSED && !(core.running() && front.running()) && !lock.isLocked();
         boolean works = symptom == Symptom.NONE && !down;
-        Optional<Fault> fault = works ? inspectOpenDisk() : disk.inspect(sized);
-        if (fault.isEmpty() && mirror.reservation(side, sized).isExhausted(call)) {
+        Optional<Fault> fault = works ? local.inspectOpenDisk(disk) : disk.inspect(sized);
+        if (fault.isEmpty() && local.reservation(sized).isExhausted(call)) {
             fault = Optional.of(disk.fault(volume, "fails writes: its file system is full", false));
         }
         if (fault.isPresent() || symptom == Symptom.UNUSED) {
@@ -224,7 +175,7 @@ final class QemuHealth implements VolumeHealth {
     private Optional<Fault> hang(Symptom symptom) throws HostException {
         Optional<StorageDaemon> silent = silentDaemon(symptom);
         suspect = silent;
-        if (silent.isPresent() && !side.coreDaemon.isBlockedInKernel()) {
+        if (silent.isPresent() && !core.isBlockedInKernel()) {
             // Test the disk first, because a daemon also stops responding while it waits for asynchronous disk
             // requests.
             return testDisk()
@@ -251,15 +202,15 @@ final class QemuHealth implements VolumeHealth {
      * killing it would fail the pending request.
      */
     private Optional<StorageDaemon> silentDaemon(Symptom symptom) {
-        if (isSilent(side.coreDaemon)) {
-            return Optional.of(side.coreDaemon);
+        if (isSilent(core)) {
+            return Optional.of(core);
         }
         boolean waiting = symptom != Symptom.STUCK && isCoreUnavailable();
-        return Optional.of(side.front.daemon).filter(front -> !waiting && isSilent(front));
+        return Optional.of(fuse).filter(_ -> !waiting && isSilent(fuse));
     }
 
     private boolean isCoreUnavailable() {
-        return waitsForReplica() || !side.coreDaemon.running();
+        return waitsForReplica() || !core.running();
     }
 
     private static boolean isSilent(StorageDaemon daemon) {
@@ -268,19 +219,19 @@ final class QemuHealth implements VolumeHealth {
 
     @Override
     public boolean waitsForReplica() {
-        return side.waitsForReplica();
+        return observer.waitsForReplica();
     }
 
     @Override
     public void killHung(Call call) throws HostException {
         Optional<StorageDaemon> silent = suspect.filter(QemuHealth::isSilent);
         if (silent.isPresent()) {
-            side.noteLink();
+            observer.noteLink();
             silent.get().kill(call);
         }
         // Test the disk before the daemon is restarted. A restart disconnects the replica, which may be the only good
         // copy.
-        Optional<Fault> fault = disk.inspect(side.needRecord().volume());
+        Optional<Fault> fault = disk.inspect(file.need().volume());
         if (fault.isEmpty()) {
             fault = disk.readAndFlush(volume, SLOW_FLUSH);
         }
@@ -295,43 +246,24 @@ final class QemuHealth implements VolumeHealth {
      */
     @Override
     public boolean cutOff(Call call) throws HostException {
-        side.front.abort(call);
+        front.abort(call);
         passErrors();
-        side.noteLink();
-        side.evidence.onStopped(System.nanoTime());
+        observer.noteLink();
+        evidence.onStopped(System.nanoTime());
         recordLastState();
-        side.failedDisk(Optional.of(disk));
-        side.coreDaemon.kill(call);
+        local.onCutOff(disk);
+        core.kill(call);
         return true;
     }
 
     private void recordLastState() throws HostException {
         try {
-            if (side.lock.tryLock(200, TimeUnit.MILLISECONDS)) {
-                try {
-                    side.examine(Call.within(ANSWER));
-                } catch (HostException e) {
-                    LOG.info("{}/{} is cut off without a last answer: {}", side.group, side.name, e.getMessage());
-                } finally {
-                    side.lock.unlock();
-                }
-            }
+            lock.tryRun(200, () -> inspection.examine(Call.within(ANSWER)));
+        } catch (HostException e) {
+            LOG.info("{}/{} is cut off without a last answer: {}", file.group, file.volume, e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new HostException("the agent is stopping", e);
         }
-    }
-
-    /** See {@link OtherCopies#peerComplete}. A running or cleanly stopped mirror already shows this in its state. */
-    static boolean isPeerComplete(QemuVolume side, MirrorRecord record, MirrorState state) {
-        if (record.role() == Role.IDLE && record.sync() == Sync.CLEAN) {
-            return state.sync() == Sync.FAILED;
-        }
-        boolean mirrored = record.sync() == (record.role() == Role.PRIMARY ? Sync.REPLICATING : Sync.LOST);
-        return mirrored
-                && record.role() != Role.SECONDARY
-                && state.sync() != Sync.REPLICATING
-                && !record.volume().mirrorsAsynchronously()
-                && side.evidence.vouches(System.nanoTime());
     }
 }

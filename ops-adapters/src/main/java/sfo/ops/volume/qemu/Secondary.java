@@ -1,144 +1,127 @@
 package sfo.ops.volume.qemu;
 
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.OptionalLong;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.time.Instant;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Native;
 import sfo.ops.volume.Backing;
-import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.Growth;
 import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.qemu.commands.BackingProtection;
+import sfo.ops.volume.qemu.commands.QemuHost;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.daemon.FrontEnd;
+import sfo.ops.volume.qemu.facts.QemuDisk;
+import sfo.ops.volume.qemu.facts.QemuObserver;
+import sfo.ops.volume.qemu.rules.Command;
 import sfo.ops.volume.qemu.rules.CopyFacts;
-import sfo.ops.volume.qemu.rules.Decision;
 import sfo.ops.volume.qemu.rules.ExportName;
 import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
-import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
-/** Gathers the facts for {@link SecondaryRules}, and acts on a replica. Call with the {@link QemuVolume} locked. */
-final class Secondary {
-    private static final Logger LOG = LoggerFactory.getLogger(Secondary.class);
+/** The agent's requests about a replica. Each gathers the facts, and runs a rule. Call with the volume locked. */
+record Secondary(
+        String appliance,
+        String address,
+        RecordFile file,
+        CoreDaemon core,
+        FrontEnd front,
+        DiskErrors errors,
+        QemuDisk local,
+        QemuObserver observer,
+        BackingProtection protection,
+        QemuHost host,
+        QemuInspection inspection) {
+    /** How long after the link has ended a replica may still be reopened as identical to its primary. */
+    private static final Duration FRESH = Duration.ofSeconds(5);
 
-    /** A daemon that takes longer than this to close its export is considered hung. */
-    private static final Duration STOP = Duration.ofSeconds(1);
-    /**
-     * The longer limit during a resync, when the disk is busy and killing the daemon would lose the {@link OlderCopy}.
-     */
-    private static final Duration STOP_DURING_RESYNC = Duration.ofSeconds(10);
-
-    private Secondary() {}
-
-    static Target open(QemuMirror mirror, QemuVolume side, Volume volume, Claim claim, boolean equal, Call call)
-            throws HostException {
-        MirrorRecord before = side.needRecord();
-        if (before.role() == Role.PRIMARY && (side.coreDaemon.running() || side.front.running())) {
+    Target open(Volume volume, Claim claim, boolean equal, Call call) throws HostException {
+        MirrorRecord before = file.need();
+        if (before.role() == Role.PRIMARY && (core.running() || front.running())) {
             throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
                     + before.claim().tag() + " and cannot accept writes from another primary; release it first");
         }
         Claims.refuseStale(before, claim);
-        before.refuseFormerDisk(mirror.appliance(), volume);
-        mirror.guard(side, volume).verifyTarget(call);
+        before.refuseFormerDisk(appliance, volume);
+        local.guard(volume).verifyTarget(call);
         if (!equal) {
-            Backing backing = mirror.backing(side.group, volume);
-            side.protection.needOpenable(backing);
-            side.protection.refresh(backing, call);
+            Backing backing = local.backing(volume);
+            protection.needOpenable(backing);
+            protection.refresh(backing, call);
         }
-        side.examine(call);
-        CopyFacts facts = side.facts();
-        SecondaryRules.Request request =
-                new SecondaryRules.Request(volume, claim, mirror.address(), RecordStamps.newSession());
-        Decision decision = equal
-                ? SecondaryRules.openEqual(facts, request, side.protection.isUnchanged())
-                : SecondaryRules.open(facts, request, diskFacts(mirror, side, volume, call));
-        side.execute(decision, call);
-        return ExportName.target(decision.record(), mirror.address());
+        inspection.examine(call);
+        CopyFacts facts = observer.facts();
+        SecondaryRules.Request request = new SecondaryRules.Request(volume, claim, address, RecordStamps.newSession());
+        Decision<Command> decision = equal
+                ? SecondaryRules.openEqual(facts, request, protection.isUnchanged())
+                : SecondaryRules.open(facts, request, diskFacts(volume, call));
+        host.execute(decision, call);
+        return ExportName.target(decision.record(), address);
     }
 
-    private static SecondaryRules.DiskFacts diskFacts(QemuMirror mirror, QemuVolume side, Volume volume, Call call)
-            throws HostException {
+    private SecondaryRules.DiskFacts diskFacts(Volume volume, Call call) throws HostException {
         return new SecondaryRules.DiskFacts(
-                isExportOpen(side, call),
-                side.protection.isUnchanged(),
-                Evidence.of(!new QemuHealth(mirror, side, volume).hasFailed(DiskErrors.Failure.WRITE, call)));
+                isExportOpen(call),
+                protection.isUnchanged(),
+                Evidence.of(!local.hasFailed(volume, DiskErrors.Failure.WRITE, call)));
     }
 
-    private static Evidence isExportOpen(QemuVolume side, Call call) throws HostException {
-        if (!SecondaryRules.needsExport(side.facts())) {
+    private Evidence isExportOpen(Call call) throws HostException {
+        if (!SecondaryRules.needsExport(observer.facts())) {
             return Evidence.UNKNOWN;
         }
-        return Evidence.of(side.core.servesPrimary(call) && side.core.keys().holdsCurrent(DaemonKeys.SERVER));
+        return Evidence.of(core.servesPrimary(call) && core.holdsCurrent(DaemonKeys.SERVER));
     }
 
-    static void openExport(QemuMirror mirror, QemuVolume side, Volume volume, String name, Call call)
-            throws HostException {
-        side.evidence.reset();
-        mirror.startCore(side, volume, call);
-        boolean writeThrough = volume.mode() == Volume.Mode.SYNCHRONOUS;
-        String primary = side.needRecord().claim().appliance();
-        side.core.exportTcp(mirror.address(), volume.port(), name, primary, writeThrough, call);
-        boundSilence(side);
+    /** See {@link Growth#reopen}. */
+    Target reopen(Volume volume, Claim claim, String link, Call call) throws HostException {
+        inspection.examine(call);
+        MirrorRecord record = file.need();
+        boolean whole = record.sync() == Sync.REPLICATING || record.sync() == Sync.LOST;
+        boolean same = record.role() == Role.SECONDARY && record.session().equals(link);
+        if (!whole || !same || file.lastAlive(record).plus(FRESH).isBefore(Instant.now())) {
+            throw new HostException("the replica of volume " + file.volume + " may no longer be up to date");
+        }
+        return open(volume, claim, true, call);
     }
 
-    /**
-     * Closes the export. Kills the daemon if it hangs, as QEMU does after a primary's connection broke during the
-     * handshake. Killing it loses only the {@link OlderCopy} of a running resync.
-     */
-    static void stopExport(QemuVolume side, Call call) throws HostException {
-        if (side.coreDaemon.running()) {
-            boolean resyncing = side.record()
-                    .filter(record -> record.sync() == Sync.INCONSISTENT)
-                    .isPresent();
-            try {
-                side.core.stopExport(Call.within(resyncing ? STOP_DURING_RESYNC : STOP));
-            } catch (HostException hangs) {
-                LOG.warn("Killing the storage daemon of {}/{}: {}", side.group, side.name, hangs.getMessage());
-                side.coreDaemon.kill(call);
-            }
-        }
+    void begin(Volume volume, Claim claim, Target target, Call call) throws HostException {
+        Sync before = file.need().sync();
+        inspection.examine(call);
+        host.execute(SecondaryRules.begin(observer.facts(), claim, target), call);
+        boolean readErrors = errors.has(local.backing(volume).path(), DiskErrors.Failure.READ);
+        host.execute(SecondaryRules.keepOlderCopy(observer.facts(), before, readErrors), call);
     }
 
-    /** Starts saving a split-brain copy if necessary. Throws while the copy is incomplete, so the caller must retry. */
-    static void saveSplitBrainCopy(QemuMirror mirror, QemuVolume side, Volume volume, Call call) throws HostException {
-        MirrorRecord before = side.needRecord().of(volume);
-        SplitBrainCopy kept = side.kept();
-        if (kept == null || kept.failed() || !kept.isOf(before)) {
-            Path folder = mirror.keptFolder(side.group, before.volume());
-            side.kept(null);
-            kept = SplitBrainCopy.begin(
-                    mirror.exec(), mirror.backing(side.group, before.volume()), folder, before, call);
-            side.kept(kept);
+    void confirm(Volume volume, Claim claim, String link, Call call) throws HostException {
+        boolean resyncing = file.need().sync() == Sync.INCONSISTENT;
+        inspection.examine(call);
+        host.execute(SecondaryRules.confirm(observer.facts(), claim, link), call);
+        if (resyncing) {
+            observer.alive(RecordStamps.now());
+            errors.onResynced(local.backing(volume).path());
         }
-        kept.need(call);
-        side.kept(null);
+        host.execute(SecondaryRules.dropOlderCopy(observer.facts()), call);
+        local.guard(volume).record(call);
     }
 
-    static void boundSilence(QemuVolume side) throws HostException {
-        OptionalLong pid = side.coreDaemon.pid();
-        if (pid.isEmpty()) {
-            throw new HostException(
-                    "the core daemon of volume " + side.name + " exited: " + side.coreDaemon.lastWords());
-        }
-        try {
-            if (Native.boundSilence(pid.getAsLong(), Timings.PRIMARY_TIMEOUT).isEmpty()) {
-                throw new HostException("the core daemon of volume " + side.name + " has no TCP socket");
-            }
-        } catch (IOException e) {
-            throw new HostException(
-                    "cannot set the TCP timeout for the mirror of " + side.name + " (requires root): " + e.getMessage(),
-                    e);
-        }
+    void close(boolean inOrder, Call call) throws HostException {
+        host.execute(SecondaryRules.close(observer.facts(), inOrder, protection.isUnchanged()), call);
+    }
+
+    void distrust(boolean ahead, Call call) throws HostException {
+        inspection.examine(call);
+        host.execute(SecondaryRules.distrust(observer.facts(), ahead), call);
     }
 }

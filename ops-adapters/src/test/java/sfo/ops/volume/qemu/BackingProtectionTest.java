@@ -17,7 +17,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Native;
+import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.guard.Trust;
+import sfo.ops.volume.qemu.commands.BackingProtection;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
@@ -49,7 +51,7 @@ class BackingProtectionTest extends Sandbox {
         }
         pair.b.restartAgent();
         assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
-        assertThat(protection().changes.trust()).isEqualTo(Trust.UNCHANGED);
+        assertThat(pair.b.side().find(ChangeDetector.class).trust()).isEqualTo(Trust.UNCHANGED);
 
         Claim next = claim(2, "b");
         pair.b.promote(volume, next);
@@ -67,10 +69,10 @@ class BackingProtectionTest extends Sandbox {
         protection().end(call());
         pair.b.restartAgent();
 
-        until(() -> protection().changes.isWatching());
+        until(() -> pair.b.side().find(ChangeDetector.class).isWatching());
         assertThat(isBusy()).isTrue();
         assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.REPLICATING);
-        assertThat(protection().changes.trust()).isEqualTo(Trust.UNCHANGED);
+        assertThat(pair.b.side().find(ChangeDetector.class).trust()).isEqualTo(Trust.UNCHANGED);
     }
 
     @Test
@@ -104,12 +106,12 @@ class BackingProtectionTest extends Sandbox {
     void readingExtendingAndGrowingAreNoChanges() throws Exception {
         pair.serve(volume, CLAIM);
         sh("cp $0 copy; mount -o ro,noload $0 look; umount look; truncate -s +1M $0", replica);
-        new QemuGrowth(pair.b.mirror).prepare(GROUP, volume.withBytes(volume.bytes() + (8 << 20)), 0, call());
+        pair.b.mirror.growth(GROUP, volume).prepare(GROUP, volume.withBytes(volume.bytes() + (8 << 20)), 0, call());
         writeRandom(pair.a.point().resolve("file"), 1);
         pair.b.killDaemons(volume);
 
         assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
-        assertThat(protection().changes.trust()).isEqualTo(Trust.UNCHANGED);
+        assertThat(pair.b.side().find(ChangeDetector.class).trust()).isEqualTo(Trust.UNCHANGED);
     }
 
     /**
@@ -188,7 +190,7 @@ class BackingProtectionTest extends Sandbox {
 
     private void shutDownReplica() throws Exception {
         pair.a.mirror.disconnect(GROUP, volume, call());
-        pair.b.mirror.with(GROUP, volume.name(), side -> side.coreDaemon.end(call()));
+        VolumeParts.locked(pair.b.mirror, GROUP, volume.name(), side -> side.core.end(call()));
     }
 
     private void assertChangedAndRepaired() throws Exception {

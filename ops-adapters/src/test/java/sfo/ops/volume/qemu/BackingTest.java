@@ -12,6 +12,7 @@ import sfo.ops.api.Call;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.nbd.KernelSocket;
 import sfo.ops.volume.nbd.NbdDevices;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.model.Volume;
@@ -28,10 +29,11 @@ class BackingTest extends Sandbox {
         Volume volume = Samples.volume("tank", bytes, Volume.FileSystem.EXT4);
         Backing backing = new Backing(dir.resolve("tank"), volume);
         backing.make();
-        StorageDaemon daemon = new StorageDaemon(EXEC, dir, "core", event -> {});
+        CoreDaemon daemon =
+                new CoreDaemon(EXEC, dir, event -> {}, new DaemonKeys(new Settings.Tls(dir, dir, dir), dir));
         daemon.start(CoreDaemon.arguments(backing, false), call);
         Path socket = dir.resolve("nbd");
-        new CoreDaemon(daemon, new DaemonKeys(new Settings.Tls(dir, dir, dir), dir)).exportUnix(socket, call);
+        daemon.exportUnix(socket, call);
         try (KernelSocket client = KernelSocket.unix(socket)) {
             assertThat(NbdDevices.hello(client, CoreDaemon.NODE).bytes())
                     .isEqualTo((bytes + 511) / 512 * 512); // whole sectors

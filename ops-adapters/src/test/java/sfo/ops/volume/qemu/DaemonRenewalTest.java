@@ -34,7 +34,7 @@ class DaemonRenewalTest extends Sandbox {
     @CsvSource({"true, true", "true, false", "false, true"})
     void promotionRenewsOnlyAnOutdatedDaemonAndKeepsTheData(boolean updated, boolean planned) throws Exception {
         Volume volume = serve();
-        long daemon = pair.b.side().coreDaemon.pid().orElseThrow();
+        long daemon = pair.b.side().core.pid().orElseThrow();
         if (updated) {
             Files.delete(dir.resolve("libz.so.1"));
         }
@@ -48,7 +48,7 @@ class DaemonRenewalTest extends Sandbox {
 
         pair.b.promote(volume, claim(2, "b"));
 
-        assertThat(pair.b.side().coreDaemon.pid().orElseThrow() != daemon).isEqualTo(updated);
+        assertThat(pair.b.side().core.pid().orElseThrow() != daemon).isEqualTo(updated);
         assertThat(pair.b.side().protection.isUnchanged()).isEqualTo(Evidence.YES);
         if (planned) {
             pair.b.connect(
@@ -68,7 +68,7 @@ class DaemonRenewalTest extends Sandbox {
         Volume volume = serve();
         Files.delete(dir.resolve("libz.so.1"));
         Files.writeString(dir.resolve("libz.so.1"), "incomplete");
-        assertThat(pair.b.side().coreDaemon.hasWorkingUpdate(call())).isFalse();
+        assertThat(pair.b.side().core.hasWorkingUpdate(call())).isFalse();
         pair.a.unmount(volume, claim(1, "a"));
     }
 

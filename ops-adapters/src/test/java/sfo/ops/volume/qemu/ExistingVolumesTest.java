@@ -72,7 +72,7 @@ class ExistingVolumesTest extends Sandbox {
     }
 
     private ExistingVolumes existing() {
-        return new QemuExistingVolumes(pair.a.mirror, pair.a.zfs(), dir.resolve("fstab"));
+        return pair.a.mirror.existing(dir.resolve("fstab"));
     }
 
     private ExistingData inspect(Path device) throws HostException {

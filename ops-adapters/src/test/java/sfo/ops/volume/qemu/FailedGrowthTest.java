@@ -10,6 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.RecordWriter;
 import sfo.protocol.model.MirrorState.Sync;
@@ -44,7 +45,7 @@ class FailedGrowthTest extends Sandbox {
         pair.serve(volume, claim(1, "a"));
         pair.a.mirror.holdAfterLinkLoss(GROUP, volume, true);
         RecordWriter client = pair.startWriter();
-        QemuGrowth growth = new QemuGrowth(pair.a.mirror);
+        DeviceGrowth growth = pair.a.mirror.growth(GROUP, volume);
         growth.prepare(GROUP, larger, volume.bytes(), call());
 
         CompletableFuture<Void> refused = CompletableFuture.runAsync(

@@ -96,13 +96,13 @@ class HeldLinkTest extends Sandbox {
         pair.a.restartAgent();
         pair.a.await(volume, Sync.BLOCKED);
         VolumeHealth health = pair.a.mirror.health(GROUP, volume);
-        QemuVolume side = pair.a.side();
+        VolumeParts side = pair.a.side();
         assertThat(health.diagnose(Symptom.HANGS, call())).isEmpty();
 
         pair.a.signalCore("STOP");
         assertThat(health.diagnose(Symptom.HANGS, call()).map(Fault::kind)).contains(Fault.Kind.DAEMON);
         health.killHung(call());
-        assertThat(side.coreDaemon.running()).isFalse();
+        assertThat(side.core.running()).isFalse();
         health.diagnose(Symptom.HANGS, call());
         health.killHung(call());
         assertThat(side.front.running()).isTrue();

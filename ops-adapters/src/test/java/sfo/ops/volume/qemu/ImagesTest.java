@@ -130,7 +130,7 @@ class ImagesTest extends Sandbox {
         run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=64k", "none", small);
         Backing image = new Backing(small.resolve("image"), volume);
         image.make();
-        QemuVolume side = pair.a.side();
+        VolumeParts side = pair.a.side();
         side.core.holdInstant(pair.a.mirror.backing(GROUP, volume), image, call());
         String[] read = {"qemu-io", "-rf", "raw", "-c", "read 0 4k", "nbd+unix:///instant?socket=" + side.front.socket()
         };
@@ -143,7 +143,7 @@ class ImagesTest extends Sandbox {
     @Test
     void removesUnfinishedImages() throws Exception {
         serveOn("ext4");
-        QemuVolume side = pair.a.side();
+        VolumeParts side = pair.a.side();
         Path begun = Files.createFile(image("nightly-1" + SplitBrainCopy.UNFINISHED));
         new Backing(begun, volume).make();
         side.core.holdInstant(pair.a.mirror.backing(GROUP, volume), new Backing(begun, volume), call());

@@ -57,7 +57,7 @@ class KeyRenewalTest extends Sandbox {
 
     @Test
     void theReplicaChangesItsCertificateWhenTheLinkIsDown() throws Exception {
-        DaemonKeys keys = pair.b.side().core.keys();
+        DaemonKeys keys = pair.b.side().find(DaemonKeys.class);
         renew(pair.b, "b");
         client.awaitWrites();
         assertThat(keys.holdsCurrent(DaemonKeys.SERVER)).isFalse();
@@ -74,7 +74,7 @@ class KeyRenewalTest extends Sandbox {
 
     @Test
     void aCertificateThatTheDaemonRefusesLeavesTheLinkUpAndIsReported() throws Exception {
-        pair.a.mirror.with(GROUP, "v1", side -> pair.authority.expire("a"));
+        VolumeParts.locked(pair.a.mirror, GROUP, "v1", side -> pair.authority.expire("a"));
 
         until(() -> !pair.a.mirror.findings(GROUP, volume, call()).isEmpty());
 
@@ -88,14 +88,14 @@ class KeyRenewalTest extends Sandbox {
 
     /** Renews the keys with the volume locked, so that the daemon cannot read a mix of old and new files. */
     private void renew(MirrorPair.Appliance appliance, String name) throws Exception {
-        appliance.mirror.with(GROUP, "v1", side -> pair.authority.keys(name));
+        VolumeParts.locked(appliance.mirror, GROUP, "v1", side -> pair.authority.keys(name));
     }
 
     private List<String> links() throws Exception {
         return pair
                 .a
                 .side()
-                .coreDaemon
+                .core
                 .execute(call(), "query-named-block-nodes", Map.of("flat", true))
                 .findValuesAsText("node-name")
                 .stream()

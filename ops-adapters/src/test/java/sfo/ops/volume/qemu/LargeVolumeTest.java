@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.guard.ChangeDetector;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
@@ -38,8 +40,8 @@ class LargeVolumeTest extends Sandbox {
         pair.a.promote(volume, CLAIM);
         pair.a.connect(volume, CLAIM, pair.b.openTarget(volume, CLAIM, true), true, Mirror.OtherSide.EQUAL);
         pair.a.await(volume, Sync.REPLICATING);
-        pair.a.side().protection.changes.reset();
-        pair.b.side().protection.changes.reset();
+        pair.a.side().find(ChangeDetector.class).reset();
+        pair.b.side().find(ChangeDetector.class).reset();
         write("old");
     }
 
@@ -57,8 +59,8 @@ class LargeVolumeTest extends Sandbox {
 
     @Test
     void aPointInTimeCopyFitsOnExt4() throws HostException {
-        ReplicaCopy copy =
-                new ReplicaCopy(pair.b.mirror, GROUP, volume, mountNew("scratch", "ext4", 64), dir.resolve("copy"));
+        PointInTimeCopy copy =
+                pair.b.mirror.copy(GROUP, volume, false, mountNew("scratch", "ext4", 64), dir.resolve("copy"));
         atEnd(() -> copy.drop(call()));
         copy.take(call());
 
@@ -83,7 +85,11 @@ class LargeVolumeTest extends Sandbox {
     @Test
     void aSplitBrainCopySkipsTheHoles() throws HostException {
         SplitBrainCopy copy = SplitBrainCopy.begin(
-                EXEC, pair.a.mirror.backing(GROUP, volume), disks, pair.a.side().needRecord(), call());
+                EXEC,
+                pair.a.mirror.backing(GROUP, volume),
+                disks,
+                pair.a.side().file.need(),
+                call());
         atEnd(copy::stop);
         until(() -> copy.progress().isEmpty());
 

@@ -70,11 +70,11 @@ class LostWriteTest extends Sandbox {
         Target target = pair.b.get(() -> {
             pair.b.mirror.closeTarget(GROUP, volume, false, call());
             Target made = pair.b.mirror.openTarget(GROUP, volume, FIRST, false, call());
-            pair.b.mirror.with(GROUP, "v1", side -> {
+            VolumeParts.locked(pair.b.mirror, GROUP, "v1", side -> {
                 // Use stopExport, which kills a hung daemon: appliance a is trying to reconnect, and that can make QEMU
                 // hang.
-                Secondary.stopExport(side, call());
-                pair.b.mirror.startCore(side, volume, call());
+                side.daemons.stopExport(call());
+                side.daemons.startCore(volume, call());
                 side.core.exportTcp(made.host(), made.port(), made.export(), "a", false, call());
             });
             return made;

@@ -32,6 +32,8 @@ import sfo.ops.volume.Mirror;
 import sfo.ops.volume.RecordWriter;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.qemu.commands.QemuHost;
+import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.ExportName;
 import sfo.protocol.model.Claim;
@@ -48,6 +50,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.testing.HostTest;
+import sfo.testing.Internals;
 import sfo.testing.Invariants;
 
 /** How a mirror handles broken links, returning appliances and outdated claims. */
@@ -168,13 +171,15 @@ class MirrorLinkTest extends Sandbox {
         pair.a.act(
                 () -> // Simulate an agent that died after starting the mirror, before checking what remained to be
                         // copied.
-                        pair.a.mirror.with(GROUP, "v1", side -> {
+                        VolumeParts.locked(pair.a.mirror, GROUP, "v1", side -> {
                             side.core.connectRemote(target, 0, call());
                             pair.b.mirror.targetBegins(GROUP, volume, FIRST, target, call());
                             side.core.addBitmap(Bitmaps.since(ExportName.session(target)), call());
-                            side.save(side.needRecord()
-                                    .linked(ExportName.session(target), "", Optional.of(target))
-                                    .as(Role.PRIMARY, Sync.SYNCING, Instant.now()));
+                            side.find(Records.class)
+                                    .save(side.file
+                                            .need()
+                                            .linked(ExportName.session(target), "", Optional.of(target))
+                                            .as(Role.PRIMARY, Sync.SYNCING, Instant.now()));
                             side.jobs.startMirror(false, volume.mode(), call());
                         }));
         pair.a.await(volume, Sync.SOLO);
@@ -528,7 +533,7 @@ class MirrorLinkTest extends Sandbox {
      * because wchar omits native asynchronous I/O.
      */
     private static long written(MirrorPair.Appliance replica) throws Exception {
-        Path io = Path.of("/proc/" + replica.side().coreDaemon.pid().orElseThrow() + "/io");
+        Path io = Path.of("/proc/" + replica.side().core.pid().orElseThrow() + "/io");
         return Files.readAllLines(io).stream()
                 .filter(line -> line.matches("(wchar|write_bytes): \\d+"))
                 .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(' ') + 1)))
@@ -572,10 +577,9 @@ class MirrorLinkTest extends Sandbox {
         try {
             pair.mirror(pair.b, pair.a, volume, SECOND);
         } catch (HostException refusal) {
-            SplitBrainCopy copy = pair.a.side().kept();
-            if (copy == null || copy.failed()) {
-                throw refusal;
-            }
+            SplitBrainCopy copy = Internals.find(pair.a.side().find(QemuHost.class), SplitBrainCopy.class)
+                    .filter(it -> !it.failed())
+                    .orElseThrow(() -> refusal);
             until(() -> copy.progress().isEmpty());
             pair.mirror(pair.b, pair.a, volume, SECOND);
         }

@@ -37,7 +37,9 @@ import sfo.ops.volume.fs.FileSystemMount;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.repair.Replica;
 import sfo.ops.volume.repair.VolumeRepair;
 import sfo.ops.volume.state.MirrorRecord;
@@ -53,6 +55,7 @@ import sfo.protocol.model.Volume.Mode;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.Internals;
 
 /** Two appliances in network namespaces, each with the built-in mirror. The test acts in place of their agents. */
 public final class MirrorPair {
@@ -102,7 +105,7 @@ public final class MirrorPair {
 
     /** Uses the default polling interval. Without this call, the mirrors poll their daemons ten times a second. */
     void useDefaultTick() {
-        tick = QemuMirror.TICK;
+        tick = QemuObserver.TICK;
         a.restartAgent();
         b.restartAgent();
     }
@@ -332,12 +335,12 @@ public final class MirrorPair {
             };
         }
 
-        QemuVolume side() {
-            return mirror.side(GROUP, "v1");
+        VolumeParts side() {
+            return new VolumeParts(mirror, GROUP, "v1");
         }
 
         void signalCore(String signal) {
-            run("kill", "-" + signal, side().coreDaemon.pid().orElseThrow());
+            run("kill", "-" + signal, side().core.pid().orElseThrow());
         }
 
         Path point() {
@@ -366,12 +369,12 @@ public final class MirrorPair {
 
         /** Kills all processes of the volume. */
         public void kill(Volume volume) throws HostException {
-            QemuVolume side = mirror.side(GROUP, volume.name());
+            VolumeParts side = new VolumeParts(mirror, GROUP, volume.name());
             side.lock.lock();
             try {
                 // Stop the watcher first, because it would flush the disk when the daemon exits.
-                side.protection.changes.stopWatching();
-                side.protection.device.release(call());
+                side.find(ChangeDetector.class).stopWatching();
+                side.protection.releaseDevice(call());
                 killDaemons(volume);
             } finally {
                 side.lock.unlock();
@@ -380,8 +383,8 @@ public final class MirrorPair {
 
         /** Kills the storage daemons, but not the backing's lock and watcher. */
         void killDaemons(Volume volume) {
-            QemuVolume side = mirror.side(GROUP, volume.name());
-            List<StorageDaemon> daemons = List.of(side.front.daemon, side.coreDaemon);
+            VolumeParts side = new VolumeParts(mirror, GROUP, volume.name());
+            List<StorageDaemon> daemons = List.of(Internals.of(side.front, StorageDaemon.class), side.core);
             for (StorageDaemon daemon : daemons) {
                 daemon.pid().ifPresent(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
             }
@@ -395,7 +398,7 @@ public final class MirrorPair {
                     new StorageDaemon(exec, runtime.resolve("mirror/" + GROUP + "." + volume), daemon, event -> {})
                             .end(call());
                 }
-                mirror.with(GROUP, volume, side -> side.protection.end(call()));
+                VolumeParts.locked(mirror, GROUP, volume, side -> side.protection.end(call()));
             }
         }
     }

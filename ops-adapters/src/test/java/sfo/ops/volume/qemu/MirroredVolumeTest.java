@@ -61,7 +61,7 @@ class MirroredVolumeTest extends AdapterContract<MirroredVolume> {
     /** Cancels the mirror job directly in QEMU. */
     @Override
     protected void takeAway() throws Exception {
-        pair.b.mirror.side(GROUP, mirrored.volume().name()).jobs.endJobs(call());
+        new VolumeParts(pair.b.mirror, GROUP, mirrored.volume().name()).jobs.endJobs(call());
     }
 
     /** Calls the adapter in an appliance's network namespace. */

@@ -24,6 +24,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.nbd.GenericNetlink;
 import sfo.ops.volume.nbd.KernelSocket;
 import sfo.ops.volume.nbd.NbdDevices;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.testing.HostTest;
@@ -129,11 +130,11 @@ class NbdDevicesTest {
         Call call = call();
         Path backing = Files.write(folder.resolve("backing"), new byte[1 << 20]);
         Path socket = folder.resolve("nbd");
-        StorageDaemon daemon = new StorageDaemon(new Exec(), folder, "core", event -> {});
+        CoreDaemon daemon = new CoreDaemon(
+                new Exec(), folder, event -> {}, new DaemonKeys(new Settings.Tls(folder, folder, folder), folder));
         try {
             daemon.start(CoreDaemon.arguments(backing, false, true, 1 << 20, false), call);
-            new CoreDaemon(daemon, new DaemonKeys(new Settings.Tls(folder, folder, folder), folder))
-                    .exportUnix(socket, call);
+            daemon.exportUnix(socket, call);
             try (KernelSocket client = KernelSocket.unix(socket)) {
                 NbdDevices.Export export = NbdDevices.hello(client, CoreDaemon.NODE);
                 assertThat(export.bytes()).isEqualTo(1 << 20);

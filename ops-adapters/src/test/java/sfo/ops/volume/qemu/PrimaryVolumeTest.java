@@ -55,7 +55,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     @Override
     protected void halfApply() throws Exception {
         pair.b.promote(volume, claim(2, "b"));
-        QemuVolume side = pair.b.side();
+        VolumeParts side = pair.b.side();
         side.front.end(call());
         side.core.stopExport(call());
         side.core.exportTcp("127.0.0.1", Samples.MIRROR_PORT, "stale", "b", true, call());
@@ -160,7 +160,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
             adapter().revert(resource(), before, call());
             assertThatThrownBy(() -> pair.b.openTarget(volume, claim(3, "a"), false))
                     .hasMessageContaining(image.toString());
-            assertThat(pair.b.side().coreDaemon.running()).isFalse();
+            assertThat(pair.b.side().core.running()).isFalse();
             assertThat(pair.b.state(volume).role()).isNotEqualTo(Role.PRIMARY);
         } finally {
             if (fault.equals("mounted")) {
@@ -179,13 +179,13 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
         run("mkswap", sparseFile(image, Files.size(original)));
 
         assertThatThrownBy(() -> adapter().revert(resource(), before, call())).hasMessageContaining(image.toString());
-        assertThat(pair.b.side().coreDaemon.running()).isFalse();
+        assertThat(pair.b.side().core.running()).isFalse();
         assertThat(pair.b.state(volume).role()).isNotEqualTo(Role.PRIMARY);
 
         Files.delete(image);
         Files.move(original, image);
         adapter().revert(resource(), before, call());
-        assertThat(pair.b.side().coreDaemon.running()).isTrue();
+        assertThat(pair.b.side().core.running()).isTrue();
     }
 
     @Test

@@ -8,6 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import sfo.ops.Sandbox;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.guard.ChangeDetector;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
@@ -39,7 +40,7 @@ class ResyncRepairTest extends Sandbox {
         pair.a.disconnect(volume);
         pair.b.closeTarget(volume, false);
         sh("echo neighbour | dd of=$0 bs=4096 seek=1 conv=notrunc,fsync status=none; sync -f $0", file);
-        pair.a.side().protection.changes.stopWatching();
+        pair.a.side().find(ChangeDetector.class).stopWatching();
         sh(
                 "at=$(grep -abo -m1 \"$1\" $0 | cut -d: -f1); printf X | dd of=$0 bs=1 seek=$at conv=notrunc,fsync status=none",
                 pair.image("a"),

@@ -20,6 +20,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.CertificateAuthority;
 import sfo.ops.volume.RecordWriter;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
@@ -46,7 +47,7 @@ class StorageNetworkTest extends Sandbox {
 
         assertThat(asksForTheReplica(pair.a.keys).ok()).isTrue();
         assertThat(asksForTheReplica(pretended).ok()).isFalse();
-        assertThat(pair.b.side().coreDaemon.lastWords()).containsAnyOf("Verify failed", "known issuer");
+        assertThat(pair.b.side().core.lastWords()).containsAnyOf("Verify failed", "known issuer");
         assertThat(asksInPlain().err()).contains("TLS negotiation required");
 
         assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
@@ -62,7 +63,7 @@ class StorageNetworkTest extends Sandbox {
                     .as(other)
                     .isFalse();
         }
-        assertThat(pair.b.side().coreDaemon.lastWords()).contains("authz check for CN=ba is denied");
+        assertThat(pair.b.side().core.lastWords()).contains("authz check for CN=ba is denied");
         assertThat(asksForTheReplica(pair.authority.keys("other", "/O=Example/CN=a/OU=Storage"))
                         .ok())
                 .isTrue();
@@ -153,7 +154,7 @@ class StorageNetworkTest extends Sandbox {
     }
 
     private Target current() throws Exception {
-        return pair.a.side().needRecord().target().orElseThrow();
+        return pair.a.side().file.need().target().orElseThrow();
     }
 
     private String replica(Target target) {
@@ -190,13 +191,13 @@ class StorageNetworkTest extends Sandbox {
     }
 
     private void exportAsAnOlderAgentDid(Target target, String id, Map<String, Object> options) throws Exception {
-        pair.b.mirror.with(GROUP, "v1", side -> {
+        VolumeParts.locked(pair.b.mirror, GROUP, "v1", side -> {
             side.core.stopExport(call());
             Map<String, String> at = Map.of("host", target.host(), "port", String.valueOf(target.port()));
             Map<String, Object> server = new HashMap<>(options);
             server.put("addr", Map.of("type", "inet", "data", at));
-            side.coreDaemon.execute(call(), "nbd-server-start", server);
-            side.coreDaemon.execute(
+            side.core.execute(call(), "nbd-server-start", server);
+            side.core.execute(
                     call(),
                     "block-export-add",
                     Map.of(
@@ -258,8 +259,8 @@ class StorageNetworkTest extends Sandbox {
     /** The job as reported by the primary's daemon, or a missing node. */
     private JsonNode job(String id) throws Exception {
         JsonNode[] found = new JsonNode[1];
-        pair.a.mirror.with(
-                GROUP, "v1", side -> found[0] = side.coreDaemon.execute(call(), "query-block-jobs", Map.of()));
+        VolumeParts.locked(
+                pair.a.mirror, GROUP, "v1", side -> found[0] = side.core.execute(call(), "query-block-jobs", Map.of()));
         for (JsonNode job : found[0]) {
             if (job.path("device").asText().equals(id)) {
                 return job;

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import sfo.ops.Sandbox;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
+import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Role;
@@ -42,7 +43,7 @@ class StuckVolumeTest extends Sandbox {
                 .as("an idle disk is not hung")
                 .isEmpty();
 
-        StorageDaemon daemon = appliance.side().coreDaemon;
+        StorageDaemon daemon = appliance.side().core;
         run("kill", "-STOP", daemon.pid().orElseThrow());
         assertThat(health.diagnose(Symptom.STUCK, call()))
                 .get()
@@ -55,14 +56,14 @@ class StuckVolumeTest extends Sandbox {
 
     @Test
     void waitsForASlowDaemonThatMayHoldTheOlderState() throws Exception {
-        pair.b.mirror.with(GROUP, volume.name(), side -> {
-            side.save(side.needRecord().in(Sync.INCONSISTENT, Instant.now()));
-            long pid = side.coreDaemon.pid().orElseThrow();
+        VolumeParts.locked(pair.b.mirror, GROUP, volume.name(), side -> {
+            side.find(Records.class).save(side.file.need().in(Sync.INCONSISTENT, Instant.now()));
+            long pid = side.core.pid().orElseThrow();
             run("sh", "-c", "kill -STOP $0; (sleep 2; kill -CONT $0) >/dev/null 2>&1 &", pid);
 
-            Secondary.stopExport(side, call());
+            side.daemons.stopExport(call());
 
-            assertThat(side.coreDaemon.running()).isTrue();
+            assertThat(side.core.running()).isTrue();
             assertThat(side.core.servesPrimary(call())).isFalse();
         });
     }

@@ -89,7 +89,7 @@ public record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
 
     /** The drbdadm arguments that select the connection to the other appliance and leave all other peers alone. */
     public List<String> replicaConnections(Volume volume) {
-        String resource = Drbdadm.resource(volume);
+        String resource = volume.drbd().orElseThrow();
         List<DrbdPeer> replicas = replicas(volume);
         return peers.size() == 1
                         || replicas.stream().anyMatch(peer -> peer.name().isEmpty())

@@ -158,7 +158,7 @@ public record DrbdProvisioning(
         requireCapacity(volume);
         Path device = backing(volume).path();
         requireMemory(volume);
-        int sector = DrbdSurvey.sectorBytes(exec, device, call);
+        int sector = sectorBytes(exec, device, call);
         if (sector != 512) {
             throw new HostException(device + " has sectors of " + sector
                     + " bytes; expected 512, for which the built-in mirror's file system was made");
@@ -406,5 +406,10 @@ public record DrbdProvisioning(
         Path device = drbdadm.device(volume, call);
         local.requireFormattable(device, volume, call);
         FileSystems.makeIfNone(exec, device, file.group, volume, file.sibling("format"), call);
+    }
+
+    static int sectorBytes(Exec exec, Path device, Call call) throws HostException {
+        return Integer.parseInt(
+                exec.need(call, "blockdev", "--getss", device.toString()).strip());
     }
 }

@@ -38,13 +38,8 @@ public record DrbdSurvey(Exec exec, DrbdFiles files, Check conversion) implement
                 List.copyOf(usage.ports()),
                 FileSystemExtent.of(Path.of(device)).orElse(0),
                 files.encrypts(),
-                sectorBytes(exec, Path.of(device), call),
+                DrbdProvisioning.sectorBytes(exec, Path.of(device), call),
                 DrbdTunnel.lack());
-    }
-
-    static int sectorBytes(Exec exec, Path device, Call call) throws HostException {
-        return Integer.parseInt(
-                exec.need(call, "blockdev", "--getss", device.toString()).strip());
     }
 
     @Override

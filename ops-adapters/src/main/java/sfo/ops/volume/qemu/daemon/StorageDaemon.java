@@ -34,7 +34,7 @@ import sfo.ops.exec.ReplacedCode;
  * its pid file or else by scanning all processes, and is identified by the pid file's path on its command line. Any
  * thread may query it; only one thread at a time may start or stop it.
  */
-public final class StorageDaemon {
+public sealed class StorageDaemon permits CoreDaemon {
     public static final String TOOL = "qemu-storage-daemon";
     private static final Logger LOG = LoggerFactory.getLogger(StorageDaemon.class);
     private static final Poll POLL = Poll.every(Duration.ofMillis(2));

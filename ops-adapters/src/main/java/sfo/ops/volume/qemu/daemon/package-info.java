@@ -1,4 +1,4 @@
-/** One qemu-storage-daemon process: its QMP connection, TLS keys and features. Knows nothing of volumes. */
+/** Speaks to a volume's qemu-storage-daemon processes: their arguments, QMP commands, TLS keys and features. */
 @NullMarked
 package sfo.ops.volume.qemu.daemon;
 

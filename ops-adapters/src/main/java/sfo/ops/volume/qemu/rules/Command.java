@@ -3,11 +3,18 @@ package sfo.ops.volume.qemu.rules;
 /**
  * One action on a volume's daemons or disk. Commands take the volume and the target from the record of their
  * {@link Decision}.
- *
- * @param name the bitmap or export, for the kinds that need one
  */
-public record Command(Kind kind, String name) {
-    public enum Kind {
+public sealed interface Command {
+    Kind kind();
+
+    /** The bitmap or export, for the kinds that need one. */
+    default String argument() {
+        return "";
+    }
+
+    record Named(Kind kind, String argument) implements Command {}
+
+    enum Kind implements Command {
         /** Fails until the copy is complete, so that the request has to be repeated. */
         SAVE_SPLIT_BRAIN_COPY,
         /** Opens the named export for a primary, and starts the daemon if necessary. */
@@ -56,14 +63,38 @@ public record Command(Kind kind, String name) {
         START_COMPARISON,
         STOP_RESYNC,
         /** Counts a failed resync, so that repeated failures delay the next attempt. */
-        COUNT_FAILURE;
+        COUNT_FAILURE,
+        /** Blocks this link, so that it times out like any other broken link. */
+        CUT_LINK,
+        /** Makes a link that the replica vote holds count as lost at once. */
+        REPORT_CUT,
+        /** Ends the export to the front end, whose requests then wait. */
+        STOP_SERVING,
+        /** Starts the core daemon, or restarts it if the volume has grown. */
+        START_DAEMON,
+        /** Restarts the core daemon with the volume's new size, while the file system is frozen. */
+        RESTART_FROZEN,
+        /** Fails while the volume is mounted. */
+        STOP_FRONT_END,
+        ABORT_FRONT_END,
+        STOP_DAEMONS,
+        /** Replaces both daemons by one that has none of the primary's state. */
+        RESTART_AS_REPLICA,
+        /** Starts to save the blocks that a resync overwrites. */
+        KEEP_OLDER_COPY,
+        /** Drops the older copy, unless it is still being saved for an interrupted resync. */
+        RESUME_OLDER_COPY,
+        DROP_OLDER_COPY,
+        /** Writes the saved blocks back, and records the replica as outdated. */
+        RESTORE_OLDER_COPY;
 
-        public Command command() {
-            return new Command(this, "");
+        @Override
+        public Kind kind() {
+            return this;
         }
 
-        public Command of(String name) {
-            return new Command(this, name);
+        public Command of(String argument) {
+            return new Named(this, argument);
         }
     }
 }

@@ -2,16 +2,18 @@ package sfo.ops.volume.qemu.rules;
 
 import static sfo.ops.volume.qemu.rules.Command.Kind.ADD_BITMAP;
 import static sfo.ops.volume.qemu.rules.Command.Kind.COUNT_FAILURE;
+import static sfo.ops.volume.qemu.rules.Command.Kind.CUT_LINK;
 import static sfo.ops.volume.qemu.rules.Command.Kind.CUT_OTHER_LINKS;
 import static sfo.ops.volume.qemu.rules.Command.Kind.CUT_OTHER_LINKS_OR_WAIT;
 import static sfo.ops.volume.qemu.rules.Command.Kind.DRAIN_MIRROR;
 import static sfo.ops.volume.qemu.rules.Command.Kind.END_LINK;
 import static sfo.ops.volume.qemu.rules.Command.Kind.RELEASE_VOTE_HOLD;
+import static sfo.ops.volume.qemu.rules.Command.Kind.REPORT_CUT;
 import static sfo.ops.volume.qemu.rules.Command.Kind.REPORT_LINK_DOWN;
 import static sfo.ops.volume.qemu.rules.Command.Kind.REPORT_LINK_UP;
 import static sfo.ops.volume.qemu.rules.Command.Kind.STOP_RESYNC;
 
-import java.util.List;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
@@ -53,7 +55,7 @@ public final class PrimaryRules {
     }
 
     /** Follows the mirror job and its connection, while no resync thread is running. */
-    public static Decision observe(CopyFacts facts, LinkFacts link) {
+    public static Decision<Command> observe(CopyFacts facts, LinkFacts link) {
         if (facts.mirrors()) {
             return whileMirroring(facts, link);
         }
@@ -62,12 +64,12 @@ public final class PrimaryRules {
         }
         // End what is left if an agent was stopped just after it stored the record. While the connection is up, the
         // replica takes itself to be up to date.
-        return link.job() != Job.NONE || link.up() ? Decision.keep(facts).then(END_LINK) : Decision.keep(facts);
+        return link.job() != Job.NONE || link.up() ? facts.keep().run(END_LINK) : facts.keep();
     }
 
-    private static Decision whileMirroring(CopyFacts facts, LinkFacts link) {
-        Decision standalone =
-                Decision.store(facts.in(Sync.SOLO, facts.lastAlive())).then(END_LINK);
+    private static Decision<Command> whileMirroring(CopyFacts facts, LinkFacts link) {
+        Decision<Command> standalone =
+                facts.store(facts.in(Sync.SOLO, facts.lastAlive())).run(END_LINK);
         if (!link.job().runs()) {
             return standalone.preparedBy(CUT_OTHER_LINKS);
         }
@@ -75,14 +77,14 @@ public final class PrimaryRules {
             return follow(facts, link);
         }
         if (link.hold() == Hold.VOTE) {
-            return Decision.keep(facts).then(!link.up() || link.unanswered() ? REPORT_LINK_DOWN : REPORT_LINK_UP);
+            return facts.keep().run(!link.up() || link.unanswered() ? REPORT_LINK_DOWN : REPORT_LINK_UP);
         }
         // Check the connection too, because the job notices a lost link only on its next write.
         if (link.up()) {
             return follow(facts, link);
         }
         if (link.hold() == Hold.TIMED) {
-            return Decision.keep(facts);
+            return facts.keep();
         }
         // If the other volumes' links cannot be blocked, hold writes for as long as QEMU allows. A failover can then
         // tell from the loss times that the replicas are not consistent with each other.
@@ -90,7 +92,7 @@ public final class PrimaryRules {
         return standalone.preparedBy(qemuWaits ? CUT_OTHER_LINKS_OR_WAIT : CUT_OTHER_LINKS);
     }
 
-    private static Decision whileSyncing(CopyFacts facts, LinkFacts link) {
+    private static Decision<Command> whileSyncing(CopyFacts facts, LinkFacts link) {
         MirrorRecord record = facts.record();
         // The job is ready although blocks are missing if the agent died in the last round of a resync.
         boolean incomplete =
@@ -98,15 +100,15 @@ public final class PrimaryRules {
         if (link.job().runs() && (link.up() || facts.blocks()) && !incomplete) {
             return follow(facts, link);
         }
-        Decision standalone = Decision.store(facts.in(Sync.SOLO, record.since()));
-        return (link.up() ? standalone.then(COUNT_FAILURE) : standalone).then(END_LINK);
+        Decision<Command> standalone = facts.store(facts.in(Sync.SOLO, record.since()));
+        return (link.up() ? standalone.run(COUNT_FAILURE) : standalone).run(END_LINK);
     }
 
-    private static Decision follow(CopyFacts facts, LinkFacts link) {
+    private static Decision<Command> follow(CopyFacts facts, LinkFacts link) {
         if (link.job() != Job.READY) {
-            return Decision.keep(facts);
+            return facts.keep();
         }
-        return Decision.store(
+        return facts.store(
                 link.up() ? facts.in(Sync.REPLICATING, facts.now()) : facts.in(Sync.BLOCKED, facts.lastAlive()));
     }
 
@@ -117,34 +119,33 @@ public final class PrimaryRules {
      * @param writesHeld whether the link was reported as down to the replica vote
      * @param bitmaps only needed in the state REPLICATING
      */
-    public static Decision disconnect(CopyFacts facts, boolean unused, boolean writesHeld, Bitmaps bitmaps) {
+    public static Decision<Command> disconnect(CopyFacts facts, boolean unused, boolean writesHeld, Bitmaps bitmaps) {
         MirrorRecord record = facts.record();
         if (!facts.isRunningPrimary() || record.sync() == Sync.LOST) {
-            return Decision.keep(facts);
+            return facts.keep();
         }
         if (writesHeld) {
             return release(facts, record.session(), true, true);
         }
         if (record.sync() == Sync.BLOCKED) {
-            return Decision.refuse(
-                    facts,
-                    waiting(facts)
-                            + " and cannot be delivered: repair the link first, or accept the loss of these writes");
+            return facts.refuse(waiting(facts)
+                    + " and cannot be delivered: repair the link first, or accept the loss of these writes");
         }
-        Decision standalone = Decision.store(facts.in(Sync.SOLO, facts.now())).preparedBy(STOP_RESYNC);
+        Decision<Command> standalone =
+                facts.store(facts.in(Sync.SOLO, facts.now())).preparedBy(STOP_RESYNC);
         if (record.sync() != Sync.REPLICATING) {
-            return standalone.then(END_LINK);
+            return standalone.run(END_LINK);
         }
-        Decision drained = standalone.then(DRAIN_MIRROR, END_LINK);
+        Decision<Command> drained = standalone.run(DRAIN_MIRROR, END_LINK);
         if (bitmaps.has(Bitmaps.ORDERLY)) {
             return drained;
         }
         Command markEqual = ADD_BITMAP.of(Bitmaps.ORDERLY);
         if (!record.volume().mirrorsAsynchronously()) {
-            return drained.preparedBy(List.of(markEqual));
+            return drained.preparedBy(markEqual);
         }
         // An asynchronous replica is equal only after the last write has been delivered, and only if no other follows.
-        return unused ? drained.then(markEqual) : drained;
+        return unused ? drained.run(markEqual) : drained;
     }
 
     static String waiting(CopyFacts facts) {
@@ -157,32 +158,50 @@ public final class PrimaryRules {
      *
      * @param writesHeld whether the link was reported as down to the replica vote
      */
-    public static Decision release(CopyFacts facts, String link, boolean writesHeld, boolean discardable) {
+    public static Decision<Command> release(CopyFacts facts, String link, boolean writesHeld, boolean discardable) {
         if (facts.record().role() != Role.PRIMARY || !facts.record().session().equals(link)) {
-            return Decision.keep(facts);
+            return facts.keep();
         }
         if (!writesHeld || !facts.daemonRuns()) {
-            return Decision.keep(facts).then(RELEASE_VOTE_HOLD);
+            return facts.keep().run(RELEASE_VOTE_HOLD);
         }
-        return Decision.store(facts.in(discardable ? Sync.LOST : Sync.SOLO, facts.lastAlive()))
+        return facts.store(facts.in(discardable ? Sync.LOST : Sync.SOLO, facts.lastAlive()))
                 .preparedBy(CUT_OTHER_LINKS)
-                .then(END_LINK, RELEASE_VOTE_HOLD);
+                .run(END_LINK, RELEASE_VOTE_HOLD);
     }
 
     /** Ends a link that has been blocked on purpose, without waiting for its requests. */
-    public static Decision abandon(CopyFacts facts) {
-        return Decision.store(facts.in(Sync.SOLO, facts.now()))
+    public static Decision<Command> abandon(CopyFacts facts) {
+        return facts.store(facts.in(Sync.SOLO, facts.now()))
                 .preparedBy(REPORT_LINK_DOWN)
-                .then(END_LINK);
+                .run(END_LINK);
     }
 
     /**
      * Lets the writes complete that the policy BLOCK is holding for a replica that no longer exists. A connection that is
      * still open is shut down first, or QEMU would wait for it to return while it cancels the job.
      */
-    public static Decision stopWaiting(CopyFacts facts) {
+    public static Decision<Command> stopWaiting(CopyFacts facts) {
         return facts.record().sync() == Sync.BLOCKED
-                ? Decision.store(facts.in(Sync.SOLO, facts.record().since())).then(REPORT_LINK_DOWN, END_LINK)
-                : Decision.keep(facts);
+                ? facts.store(facts.in(Sync.SOLO, facts.record().since())).run(REPORT_LINK_DOWN, END_LINK)
+                : facts.keep();
+    }
+
+    /**
+     * Cuts the link to a stalled replica, so that the replica records the loss before a write is acknowledged without it. The
+     * policy BLOCK keeps the writes waiting instead.
+     */
+    public static Decision<Command> onStall(CopyFacts facts) {
+        return facts.blocks() && facts.mirrors() ? facts.keep() : facts.keep().run(CUT_LINK, REPORT_CUT);
+    }
+
+    /** Makes writes wait, until the link is {@linkplain #abandon abandoned}. */
+    public static Decision<Command> pause(CopyFacts facts) {
+        return facts.keep().run(CUT_LINK);
+    }
+
+    /** Makes the next resync compare the copies. */
+    public static Decision<Command> distrust(CopyFacts facts, Bitmaps bitmaps) {
+        return facts.keep().preparedBy(bitmaps.dropAllExcept(""));
     }
 }

@@ -18,6 +18,7 @@ import static sfo.ops.volume.qemu.rules.Command.Kind.STOP_RESYNC;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
@@ -87,7 +88,7 @@ public final class ResyncRules {
     }
 
     /** Starts a new link. Nothing is copied before the replica has recorded that it is inconsistent. */
-    public static Decision begin(CopyFacts facts, Request request, Bitmaps bitmaps) {
+    public static Decision<Command> begin(CopyFacts facts, Request request, Bitmaps bitmaps) {
         MirrorRecord record = facts.record();
         String session = ExportName.session(request.target());
         String base = ExportName.base(request.target()).orElse("");
@@ -98,20 +99,18 @@ public final class ResyncRules {
             next = next.was(Role.PRIMARY, Sync.SYNCING, since, facts.boot());
         }
         Method method = method(request, bitmaps);
-        Decision connected = Decision.store(next).preparedBy(STOP_RESYNC, CANCEL_JOBS, CONNECT);
+        Decision<Command> connected = facts.store(next).preparedBy(List.of(STOP_RESYNC, CANCEL_JOBS, CONNECT));
         // A delta keeps the base's bitmap until it is complete, so that it can be repeated.
-        Decision tracking = (method == Method.NONE ? connected : connected.preparedBy(ASK_REPLICA))
+        Decision<Command> tracking = (method == Method.NONE ? connected : connected.preparedBy(ASK_REPLICA))
                 .preparedBy(bitmaps.dropAllExcept(method == Method.DELTA ? Bitmaps.since(base) : ""))
-                .preparedBy(List.of(ADD_BITMAP.of(Bitmaps.since(session))));
+                .preparedBy(ADD_BITMAP.of(Bitmaps.since(session)));
         return switch (method) {
-            case NONE -> tracking.then(START_MIRROR);
+            case NONE -> tracking.run(START_MIRROR);
             case DELTA ->
-                tracking.preparedBy(List.of(COPY_BITMAP.of(Bitmaps.since(base))))
-                        .then(START_DELTA);
+                tracking.preparedBy(COPY_BITMAP.of(Bitmaps.since(base))).run(START_DELTA);
             case COMPARISON, CHECKED_COPY ->
-                tracking.preparedBy(List.of(ADD_BITMAP.of(Bitmaps.DIFFERENT)))
-                        .then(FORGET_OUTSIDE_CHANGES, START_COMPARISON);
-            case FULL_COPY -> tracking.then(FORGET_OUTSIDE_CHANGES, START_FULL_COPY);
+                tracking.preparedBy(ADD_BITMAP.of(Bitmaps.DIFFERENT)).run(FORGET_OUTSIDE_CHANGES, START_COMPARISON);
+            case FULL_COPY -> tracking.run(FORGET_OUTSIDE_CHANGES, START_FULL_COPY);
         };
     }
 
@@ -120,24 +119,26 @@ public final class ResyncRules {
      *
      * @param complete whether the mirror job was ready with no block left to copy. If not, everything is copied
      */
-    public static Decision finish(CopyFacts facts, boolean complete, Bitmaps bitmaps) {
+    public static Decision<Command> finish(CopyFacts facts, boolean complete, Bitmaps bitmaps) {
         List<Command> dropOlder =
                 bitmaps.dropAllExcept(Bitmaps.since(facts.record().session()));
         return complete
-                ? Decision.store(facts.in(Sync.REPLICATING, facts.now())).preparedBy(dropOlder)
-                : Decision.keep(facts)
-                        .preparedBy(CANCEL_JOBS)
-                        .preparedBy(dropOlder)
-                        .then(START_FULL_COPY);
+                ? facts.store(facts.in(Sync.REPLICATING, facts.now())).preparedBy(dropOlder)
+                : facts.keep().preparedBy(CANCEL_JOBS).preparedBy(dropOlder).run(START_FULL_COPY);
     }
 
     /**
      * Gives up a delta or a comparison. The bitmap of the replica's base stays, so the next attempt sends only the
      * changes since that session.
      */
-    public static Decision fail(CopyFacts facts) {
-        return Decision.store(facts.in(Sync.SOLO, facts.record().since()))
-                .then(COUNT_FAILURE, END_LINK)
-                .then(DROP_BITMAP.of(Bitmaps.since(facts.record().session())));
+    public static Decision<Command> fail(CopyFacts facts) {
+        return facts.store(facts.in(Sync.SOLO, facts.record().since()))
+                .run(COUNT_FAILURE, END_LINK)
+                .run(DROP_BITMAP.of(Bitmaps.since(facts.record().session())));
+    }
+
+    /** Without a link, a resync could wait for days. */
+    public static Decision<Command> stop(CopyFacts facts) {
+        return facts.keep().run(STOP_RESYNC);
     }
 }

@@ -1,15 +1,22 @@
 package sfo.ops.volume.qemu.rules;
 
+import static sfo.ops.volume.qemu.rules.Command.Kind.ABORT_FRONT_END;
 import static sfo.ops.volume.qemu.rules.Command.Kind.CLOSE_EXPORT;
 import static sfo.ops.volume.qemu.rules.Command.Kind.CUT_OTHER_LINKS;
 import static sfo.ops.volume.qemu.rules.Command.Kind.FORGET_FRONT_END;
 import static sfo.ops.volume.qemu.rules.Command.Kind.RELEASE_VOTE_HOLD;
+import static sfo.ops.volume.qemu.rules.Command.Kind.RESTART_AS_REPLICA;
 import static sfo.ops.volume.qemu.rules.Command.Kind.RESUME_TRACKING;
 import static sfo.ops.volume.qemu.rules.Command.Kind.SERVE;
+import static sfo.ops.volume.qemu.rules.Command.Kind.STOP_DAEMONS;
+import static sfo.ops.volume.qemu.rules.Command.Kind.STOP_FRONT_END;
 import static sfo.ops.volume.qemu.rules.Command.Kind.STOP_OUTDATED_DAEMON;
+import static sfo.ops.volume.qemu.rules.Command.Kind.STOP_RESYNC;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
@@ -41,13 +48,13 @@ public final class RoleRules {
     }
 
     /** @param shutDownEqual whether the copies were identical when this primary's appliance was shut down */
-    public static Decision promote(CopyFacts facts, Volume defined, Claim claim, Evidence shutDownEqual) {
+    public static Decision<Command> promote(CopyFacts facts, Volume defined, Claim claim, Evidence shutDownEqual) {
         MirrorRecord record = facts.record();
         if (facts.isRunningPrimary()) {
             // A volume that is in use keeps its size until it is grown.
-            return Decision.store(record.under(claim)
+            return facts.store(record.under(claim)
                             .of(defined.withBytes(record.volume().bytes())))
-                    .then(SERVE);
+                    .run(SERVE);
         }
         // Keep the larger size, so that a definition from before the volume grew cannot truncate its file system.
         Volume volume =
@@ -56,10 +63,8 @@ public final class RoleRules {
             return restart(facts, volume, claim, shutDownEqual);
         }
         if (record.sync() == Sync.INCONSISTENT) {
-            return Decision.refuse(
-                    facts,
-                    facts.volume() + " is inconsistent: a resync has been incomplete since " + record.since()
-                            + ", so this replica cannot be promoted. Bring the primary back online first");
+            return facts.refuse(facts.volume() + " is inconsistent: a resync has been incomplete since "
+                    + record.since() + ", so this replica cannot be promoted. Bring the primary back online first");
         }
         Sync was = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
         Instant since = record.sync() == Sync.REPLICATING ? facts.lastAlive() : record.since();
@@ -70,16 +75,16 @@ public final class RoleRules {
                 .under(claim)
                 .of(volume)
                 .was(Role.PRIMARY, Sync.SOLO, was == Sync.LOST ? since : facts.now(), facts.boot());
-        return Decision.store(next)
-                .preparedBy(RELEASE_VOTE_HOLD, CLOSE_EXPORT, FORGET_FRONT_END)
-                .then(STOP_OUTDATED_DAEMON, SERVE);
+        return facts.store(next)
+                .preparedBy(List.of(RELEASE_VOTE_HOLD, CLOSE_EXPORT, FORGET_FRONT_END))
+                .run(STOP_OUTDATED_DAEMON, SERVE);
     }
 
     /** Starts a primary whose daemon has exited. Its link has ended with that daemon. */
-    private static Decision restart(CopyFacts facts, Volume volume, Claim claim, Evidence shutDownEqual) {
+    private static Decision<Command> restart(CopyFacts facts, Volume volume, Claim claim, Evidence shutDownEqual) {
         MirrorRecord record = facts.record();
         boolean alone = record.sync() == Sync.SOLO || record.sync() == Sync.SYNCING;
-        Decision decision = Decision.store(facts.in(Sync.SOLO, alone ? record.since() : facts.lastAlive())
+        Decision<Command> decision = facts.store(facts.in(Sync.SOLO, alone ? record.since() : facts.lastAlive())
                 .under(claim)
                 .of(volume));
         if (!hasClients(facts)) {
@@ -89,9 +94,9 @@ public final class RoleRules {
             decision = decision.preparedBy(CUT_OTHER_LINKS);
         }
         if (shutDownEqual == Evidence.YES) {
-            decision = decision.then(RESUME_TRACKING.of(Bitmaps.since(record.session())));
+            decision = decision.run(RESUME_TRACKING.of(Bitmaps.since(record.session())));
         }
-        return decision.then(SERVE);
+        return decision.run(SERVE);
     }
 
     /**
@@ -99,7 +104,7 @@ public final class RoleRules {
      *
      * @param served whether clients may have written, so that the state before the promotion cannot be restored
      */
-    public static Decision demote(CopyFacts facts, boolean served, Bitmaps bitmaps) {
+    public static Decision<Command> demote(CopyFacts facts, boolean served, Bitmaps bitmaps) {
         Optional<MirrorRecord.Prior> prior = facts.record().prior();
         MirrorRecord next;
         if (bitmaps.isClean(Bitmaps.ORDERLY) == Evidence.YES) {
@@ -108,7 +113,40 @@ public final class RoleRules {
             next = prior.isPresent() && !served ? facts.record().again(prior.get()) : facts.ended();
         }
         boolean remembers = facts.blocks() && next.role() == Role.IDLE;
-        return Decision.store((remembers ? next : next.linked("", "", Optional.empty())).after(Optional.empty()))
-                .then(RELEASE_VOTE_HOLD);
+        return facts.store((remembers ? next : next.linked("", "", Optional.empty())).after(Optional.empty()))
+                .run(RELEASE_VOTE_HOLD);
+    }
+
+    public static Decision<Command> served(CopyFacts facts) {
+        return facts.store(facts.record().served());
+    }
+
+    /** Reverts the promotion of a volume that was primary before. */
+    public static Decision<Command> restore(CopyFacts facts, Claim claim, boolean wasServing) {
+        return facts.record().role() == Role.PRIMARY
+                ? facts.store(facts.record().under(claim)).runIf(!wasServing, STOP_DAEMONS)
+                : facts.keep();
+    }
+
+    /**
+     * Precedes {@link #demote}. A FUSE daemon on a disk with read errors may still be retrying a read-ahead, and QEMU 10 aborts
+     * if it reconnects while the mirror ends.
+     */
+    public static Decision<Command> prepareToDemote(CopyFacts facts, boolean mounted, boolean retriesReads) {
+        return facts.keep().runIf(mounted, STOP_FRONT_END).run(STOP_RESYNC).runIf(retriesReads, ABORT_FRONT_END);
+    }
+
+    /**
+     * Follows {@link #demote}. After a reboot, a replica's daemon starts only when a primary connects, because the backing may
+     * now be missing, be mounted by the host, or be a different disk.
+     */
+    public static Decision<Command> stopServing(
+            CopyFacts facts, boolean wasReplica, boolean rebooted, boolean diskFailed) {
+        return facts.keep().run(wasReplica && !rebooted && !diskFailed ? RESTART_AS_REPLICA : STOP_DAEMONS);
+    }
+
+    /** The link stays up: the standby trusts its replica only if the link ends when the primary's appliance goes down. */
+    public static Decision<Command> shutDown(CopyFacts facts) {
+        return facts.keep().runIf(facts.isRunningPrimary(), STOP_FRONT_END);
     }
 }

@@ -1,14 +1,19 @@
 package sfo.ops.volume.qemu.rules;
 
 import static sfo.ops.volume.qemu.rules.Command.Kind.CLOSE_EXPORT;
+import static sfo.ops.volume.qemu.rules.Command.Kind.DROP_OLDER_COPY;
 import static sfo.ops.volume.qemu.rules.Command.Kind.FORGET_OUTSIDE_CHANGES;
+import static sfo.ops.volume.qemu.rules.Command.Kind.KEEP_OLDER_COPY;
 import static sfo.ops.volume.qemu.rules.Command.Kind.OPEN_EXPORT;
+import static sfo.ops.volume.qemu.rules.Command.Kind.RESTORE_OLDER_COPY;
+import static sfo.ops.volume.qemu.rules.Command.Kind.RESUME_OLDER_COPY;
 import static sfo.ops.volume.qemu.rules.Command.Kind.SAVE_SPLIT_BRAIN_COPY;
 import static sfo.ops.volume.qemu.rules.ExportName.UNKNOWN_BASE;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
@@ -46,37 +51,37 @@ public final class SecondaryRules {
      * @param hears whether the primary has been heard recently
      * @param everLinked whether a connection has been seen in this session
      */
-    public static Decision observe(CopyFacts facts, boolean hears, boolean everLinked) {
+    public static Decision<Command> observe(CopyFacts facts, boolean hears, boolean everLinked) {
         MirrorRecord record = facts.record();
         if (hears && record.sync() == Sync.LOST && !record.session().isEmpty()) {
             // The primary has reconnected. With the policy BLOCK, it acknowledged no write while the link was down.
             // Otherwise, an agent has died before it could close the export.
             return facts.blocks()
-                    ? Decision.store(facts.in(Sync.REPLICATING, facts.now()))
-                    : Decision.keep(facts).then(CLOSE_EXPORT);
+                    ? facts.store(facts.in(Sync.REPLICATING, facts.now()))
+                    : facts.keep().run(CLOSE_EXPORT);
         }
         boolean mayStillCome = !everLinked
                 && facts.daemonRuns()
                 && facts.isOfThisBoot()
                 && facts.now().isBefore(record.since().plus(FIRST_LINK));
         if (hears || record.sync() != Sync.REPLICATING || mayStillCome) {
-            return Decision.keep(facts);
+            return facts.keep();
         }
-        Decision lost = Decision.store(record.was(Role.SECONDARY, Sync.LOST, facts.lastAlive(), record.boot()));
+        Decision<Command> lost = facts.store(record.was(Role.SECONDARY, Sync.LOST, facts.lastAlive(), record.boot()));
         // Close the export, so that no delayed write can arrive through it.
-        return facts.blocks() ? lost : lost.then(CLOSE_EXPORT);
+        return facts.blocks() ? lost : lost.run(CLOSE_EXPORT);
     }
 
     /** Opens the export for a handover or a growth, in which both copies are known to be identical. */
-    public static Decision openEqual(CopyFacts facts, Request request, Evidence unchanged) {
+    public static Decision<Command> openEqual(CopyFacts facts, Request request, Evidence unchanged) {
         Sync sync = facts.record().sync();
         if (List.of(Sync.SOLO, Sync.SYNCING, Sync.INCONSISTENT, Sync.OUTDATED).contains(sync)) {
-            return Decision.refuse(facts, facts.volume() + " is " + sync + ", so it is not identical to its primary");
+            return facts.refuse(facts.volume() + " is " + sync + ", so it is not identical to its primary");
         }
         MirrorRecord next = under(facts, request)
                 .linked(request.newSession(), base(facts, unchanged), Optional.empty())
                 .was(Role.SECONDARY, Sync.REPLICATING, facts.now(), facts.boot());
-        return export(next, request);
+        return export(facts, next, request);
     }
 
     /** Whether {@link #open} depends on the daemon's export, which costs a request to the daemon. */
@@ -87,19 +92,19 @@ public final class SecondaryRules {
     }
 
     /** Opens the export for a resync. The replica keeps its state until the primary {@link #begin}s. */
-    public static Decision open(CopyFacts facts, Request request, DiskFacts disk) {
+    public static Decision<Command> open(CopyFacts facts, Request request, DiskFacts disk) {
         MirrorRecord record = facts.record();
         if (isLinked(facts) && record.claim().equals(request.claim())) {
             // This may be a delayed request from before the primary connected. It must not reset a replica in use.
-            return Decision.keep(facts);
+            return facts.keep();
         }
         if (offers(facts, request, disk)) {
             // A repeated request. Keep the export, because closing it while the primary connects may hang the daemon.
-            return Decision.keep(facts);
+            return facts.keep();
         }
         MirrorRecord next = under(facts, request);
         if (mayWait(facts, request.volume(), request.claim())) {
-            return disk.exportOpen() == Evidence.YES ? Decision.keep(facts) : export(next, request);
+            return disk.exportOpen() == Evidence.YES ? facts.keep() : export(facts, next, request);
         }
         // After a failed write, even a block that reads back correctly may not be on the disk, so rewrite everything.
         String known = base(facts, disk.unchanged());
@@ -107,7 +112,8 @@ public final class SecondaryRules {
         MirrorRecord is = record.role() == Role.PRIMARY ? facts.ended() : record;
         boolean whole = is.sync() == Sync.REPLICATING || is.sync() == Sync.CLEAN;
         Target offer = ExportName.target(next, request.address(), request.newSession(), base);
-        Decision decision = export(
+        Decision<Command> decision = export(
+                facts,
                 next.was(Role.SECONDARY, whole ? Sync.LOST : is.sync(), is.since(), is.boot())
                         .linked("", base, Optional.of(offer)),
                 request);
@@ -119,10 +125,10 @@ public final class SecondaryRules {
     }
 
     /** Closes the old export first. QEMU does not report an export's name, so an open export must match the record. */
-    private static Decision export(MirrorRecord next, Request request) {
-        return Decision.store(next)
+    private static Decision<Command> export(CopyFacts facts, MirrorRecord next, Request request) {
+        return facts.store(next)
                 .preparedBy(CLOSE_EXPORT)
-                .then(OPEN_EXPORT.of(ExportName.target(next, request.address()).export()));
+                .run(OPEN_EXPORT.of(ExportName.target(next, request.address()).export()));
     }
 
     private static boolean isLinked(CopyFacts facts) {
@@ -185,39 +191,34 @@ public final class SecondaryRules {
     }
 
     /** Marks the replica as inconsistent before the resync starts. */
-    public static Decision begin(CopyFacts facts, Claim claim, Target target) {
+    public static Decision<Command> begin(CopyFacts facts, Claim claim, Target target) {
         MirrorRecord record = facts.record();
         boolean offered = record.claim().equals(claim) && record.target().equals(Optional.of(target));
         if (record.role() != Role.SECONDARY || !offered || !facts.connected()) {
-            return Decision.refuse(
-                    facts,
-                    describe(facts) + (facts.connected() ? "" : ", without a connection from its primary")
-                            + "; a copy under claim " + claim.tag() + " is refused");
+            return facts.refuse(describe(facts) + (facts.connected() ? "" : ", without a connection from its primary")
+                    + "; a copy under claim " + claim.tag() + " is refused");
         }
         boolean behind = record.sync() == Sync.LOST || record.sync() == Sync.INCONSISTENT;
-        Decision decision = Decision.store(record.linked(
+        Decision<Command> decision = facts.store(record.linked(
                         ExportName.session(target), ExportName.base(target).orElse(""), Optional.empty())
                 .was(Role.SECONDARY, Sync.INCONSISTENT, behind ? record.since() : facts.now(), facts.boot()));
-        return ExportName.coversEverything(target) ? decision.then(FORGET_OUTSIDE_CHANGES) : decision;
+        return ExportName.coversEverything(target) ? decision.run(FORGET_OUTSIDE_CHANGES) : decision;
     }
 
     /** Marks the replica as up to date, when the primary reports that the resync on this link is complete. */
-    public static Decision confirm(CopyFacts facts, Claim claim, String link) {
+    public static Decision<Command> confirm(CopyFacts facts, Claim claim, String link) {
         MirrorRecord record = facts.record();
         boolean same = record.claim().equals(claim) && record.session().equals(link);
         if (record.role() != Role.SECONDARY || !same) {
-            return Decision.refuse(
-                    facts,
-                    describe(facts) + ", link " + record.session() + "; the \"synced\" message for claim " + claim.tag()
-                            + ", link " + link + " is refused");
+            return facts.refuse(describe(facts) + ", link " + record.session() + "; the \"synced\" message for claim "
+                    + claim.tag() + ", link " + link + " is refused");
         }
         if (record.sync() != Sync.INCONSISTENT) {
-            return Decision.keep(facts);
+            return facts.keep();
         }
         return facts.connected()
-                ? Decision.store(facts.in(Sync.REPLICATING, facts.now()))
-                : Decision.refuse(
-                        facts,
+                ? facts.store(facts.in(Sync.REPLICATING, facts.now()))
+                : facts.refuse(
                         facts.volume() + " has lost the connection to its primary, so the replica may be incomplete");
     }
 
@@ -227,24 +228,24 @@ public final class SecondaryRules {
     }
 
     /** See {@link sfo.ops.volume.ReplicaRole#closeTarget}. */
-    public static Decision close(CopyFacts facts, boolean inOrder, Evidence unchanged) {
+    public static Decision<Command> close(CopyFacts facts, boolean inOrder, Evidence unchanged) {
         MirrorRecord record = facts.record();
         if (record.role() != Role.SECONDARY) {
-            return record.role() == Role.IDLE ? Decision.keep(facts).then(CLOSE_EXPORT) : Decision.keep(facts);
+            return record.role() == Role.IDLE ? facts.keep().run(CLOSE_EXPORT) : facts.keep();
         }
         boolean whole = record.sync() == Sync.REPLICATING || record.sync() == Sync.LOST;
         MirrorRecord next = whole && inOrder
                 ? record.was(Role.IDLE, Sync.CLEAN, facts.now(), facts.boot())
                 : facts.in(whole ? Sync.LOST : record.sync(), facts.now())
                         .linked("", base(facts, unchanged), Optional.empty());
-        return Decision.store(next).preparedBy(CLOSE_EXPORT);
+        return facts.store(next).preparedBy(CLOSE_EXPORT);
     }
 
     /** See {@link sfo.ops.volume.ReplicaRole#distrustReplica}. */
-    public static Decision distrust(CopyFacts facts, boolean ahead) {
+    public static Decision<Command> distrust(CopyFacts facts, boolean ahead) {
         MirrorRecord record = facts.record();
         if (facts.isRunningPrimary() || record.sync() == Sync.INCONSISTENT || isLinked(facts)) {
-            return Decision.refuse(facts, describe(facts) + " and in use, so it cannot be marked as restored");
+            return facts.refuse(describe(facts) + " and in use, so it cannot be marked as restored");
         }
         MirrorRecord next = record.role() == Role.PRIMARY ? facts.ended() : record;
         if (ahead && next.sync() != Sync.SOLO) {
@@ -254,8 +255,27 @@ public final class SecondaryRules {
         }
         Optional<Target> offer =
                 next.role() == Role.SECONDARY ? next.target().filter(ExportName::coversEverything) : Optional.empty();
-        Decision decision = Decision.store(next.linked("", next.sync() == Sync.NEW ? "" : UNKNOWN_BASE, offer)
+        Decision<Command> decision = facts.store(next.linked("", next.sync() == Sync.NEW ? "" : UNKNOWN_BASE, offer)
                 .after(Optional.empty()));
         return offer.isPresent() ? decision : decision.preparedBy(CLOSE_EXPORT);
+    }
+
+    /**
+     * Follows {@link #begin}. A SOLO volume needs no older copy, because its diverged writes are already in a split-brain copy.
+     *
+     * @param readErrors whether the disk has any. Saving an unreadable block would fail the write that repairs it
+     */
+    public static Decision<Command> keepOlderCopy(CopyFacts facts, Sync before, boolean readErrors) {
+        boolean consistent = !List.of(Sync.NEW, Sync.INCONSISTENT, Sync.SOLO).contains(before);
+        return facts.keep().run(readErrors ? DROP_OLDER_COPY : consistent ? KEEP_OLDER_COPY : RESUME_OLDER_COPY);
+    }
+
+    public static Decision<Command> dropOlderCopy(CopyFacts facts) {
+        return facts.keep().run(DROP_OLDER_COPY);
+    }
+
+    /** Returns to the state from before an interrupted resync, if there is an older copy. */
+    public static Decision<Command> restoreOlderCopy(CopyFacts facts) {
+        return facts.keep().run(CLOSE_EXPORT, RESTORE_OLDER_COPY);
     }
 }

@@ -1,0 +1,168 @@
+package sfo.ops.volume.qemu;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.engine.VolumeLock;
+import sfo.ops.volume.qemu.commands.BackingProtection;
+import sfo.ops.volume.qemu.commands.OlderCopy;
+import sfo.ops.volume.qemu.commands.QemuHost;
+import sfo.ops.volume.qemu.commands.Records;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.daemon.ErrorHold;
+import sfo.ops.volume.qemu.daemon.FailedRequests;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.qemu.facts.QemuDisk;
+import sfo.ops.volume.qemu.facts.QemuObserver;
+import sfo.ops.volume.qemu.rules.SecondaryRules;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/** What the agent does for one volume without being asked. */
+final class QemuUpkeep {
+    private static final Logger LOG = LoggerFactory.getLogger(QemuUpkeep.class);
+    static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    private final VolumeLock lock;
+    private final RecordFile file;
+    private final CoreDaemon core;
+    private final StorageDaemon fuse;
+    private final ErrorHold errorHold;
+    private final FailedRequests failedRequests;
+    private final QemuDisk local;
+    private final QemuObserver observer;
+    private final Records records;
+    private final BackingProtection protection;
+    private final Function<Volume, OlderCopy> older;
+    private final QemuHost host;
+    private final QemuInspection inspection;
+    private final KeyRenewal renewal;
+    private final Runnable changed;
+
+    private boolean exportChecked;
+
+    QemuUpkeep(
+            VolumeLock lock,
+            RecordFile file,
+            CoreDaemon core,
+            StorageDaemon fuse,
+            ErrorHold errorHold,
+            FailedRequests failedRequests,
+            QemuDisk local,
+            QemuObserver observer,
+            Records records,
+            BackingProtection protection,
+            Function<Volume, OlderCopy> older,
+            QemuHost host,
+            QemuInspection inspection,
+            KeyRenewal renewal,
+            Runnable changed) {
+        this.lock = lock;
+        this.file = file;
+        this.core = core;
+        this.fuse = fuse;
+        this.errorHold = errorHold;
+        this.failedRequests = failedRequests;
+        this.local = local;
+        this.observer = observer;
+        this.records = records;
+        this.protection = protection;
+        this.older = older;
+        this.host = host;
+        this.inspection = inspection;
+        this.renewal = renewal;
+        this.changed = changed;
+    }
+
+    /** Does nothing while an operation holds the lock, because that updates the record itself. */
+    void probe() {
+        try {
+            lock.tryRun(100, () -> {
+                inspection.look(Call.within(PROBE_TIMEOUT));
+                observer.detail("");
+                records.updateErrorHold();
+                endRepeatedRead();
+                local.recordPendingErrors(Call.within(LIMIT));
+                checkAdoptedExport();
+                renewal.apply();
+                watchOlderCopy();
+                protectBacking();
+            });
+        } catch (HostException | RuntimeException e) {
+            observer.detail(String.valueOf(e.getMessage()));
+            LOG.debug("Cannot inspect {}/{}: {}", file.group, file.volume, e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Fails the read of a bad sector, which the FUSE daemon would otherwise repeat forever while serving nothing else.
+     *
+     */
+    private void endRepeatedRead() throws HostException {
+        // Do nothing while writes are held, because failNextRead rearranges QEMU's nodes and would wait for those
+        // writes.
+        if (failedRequests.takeDroppedRead()
+                && !observer.waitsForReplica()
+                && fuse.running()
+                && !fuse.answers(Call.within(Duration.ofMillis(200)))
+                && !errorHold.onUnansweredError()) {
+            core.failNextRead(Call.within(Duration.ofSeconds(2)));
+        }
+    }
+
+    /** Restricts the export of a daemon that 0.4.0 started. */
+    private void checkAdoptedExport() throws HostException {
+        if (!exportChecked && core.running()) {
+            core.sealUnrestrictedExport(Call.within(QemuObserver.TICK));
+        }
+        exportChecked = true;
+    }
+
+    private void watchOlderCopy() throws HostException {
+        if (file.record()
+                .filter(now -> now.sync() == Sync.INCONSISTENT
+                        && older.apply(now.volume()).isShortOfSpace())
+                .isPresent()) {
+            LOG.warn(
+                    "Giving up the older state of {}/{}: {} is nearly full",
+                    file.group,
+                    file.volume,
+                    local.keptFolder(file.need().volume()));
+            host.execute(SecondaryRules.dropOlderCopy(observer.facts()), Call.within(LIMIT));
+        }
+    }
+
+    /**
+     * Starts any missing protection of the backing. Also reports changes
+     * to the backing that bypassed the mirror.
+     */
+    private void protectBacking() throws HostException {
+        Optional<Volume> volume = file.record().map(MirrorRecord::volume);
+        if (volume.isPresent()) {
+            Backing backing = local.backing(volume.get());
+            if (protection.needsRefresh(backing) && local.guard(volume.get()).isOpenByDaemon()) {
+                protection.refresh(backing, Call.within(LIMIT));
+            }
+            if (protection.announceChange(backing)) {
+                changed.run();
+            }
+        }
+    }
+
+    /** Disconnects from the daemons, which keep running. */
+    void release() {
+        host.release();
+        core.disconnect();
+        fuse.disconnect();
+    }
+}

@@ -1,0 +1,283 @@
+package sfo.ops.volume.qemu.commands;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Mirror;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.engine.Executor;
+import sfo.ops.volume.engine.VolumeLock;
+import sfo.ops.volume.fs.FileSystemFreeze;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.daemon.FrontEnd;
+import sfo.ops.volume.qemu.daemon.MirrorJobs;
+import sfo.ops.volume.qemu.facts.QemuDisk;
+import sfo.ops.volume.qemu.facts.QemuObserver;
+import sfo.ops.volume.qemu.facts.RetryPause;
+import sfo.ops.volume.qemu.facts.VoteHold;
+import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.Command;
+import sfo.ops.volume.qemu.rules.CopyFacts;
+import sfo.ops.volume.qemu.rules.ResyncRules;
+import sfo.ops.volume.state.Marker;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.ResyncProgress;
+import sfo.protocol.model.Volume;
+
+/** Runs the rules' decisions on the real host. */
+public final class QemuHost {
+    private static final Logger LOG = LoggerFactory.getLogger(QemuHost.class);
+
+    private final Exec exec;
+    private final VolumeLock lock;
+    private final CoreDaemon core;
+    private final MirrorJobs jobs;
+    private final FrontEnd front;
+    private final FileSystemFreeze frozen;
+    private final VoteHold vote;
+    private final RetryPause retries;
+    private final DiskErrors errors;
+    private final QemuDisk local;
+    private final QemuObserver observer;
+    private final Records records;
+    private final BackingProtection protection;
+    private final QemuLink link;
+    private final QemuDaemons daemons;
+    private final Function<Volume, OlderCopy> older;
+
+    private volatile @Nullable Resync resync;
+    private @Nullable SplitBrainCopy kept;
+
+    public QemuHost(
+            Exec exec,
+            VolumeLock lock,
+            CoreDaemon core,
+            MirrorJobs jobs,
+            FrontEnd front,
+            FileSystemFreeze frozen,
+            VoteHold vote,
+            RetryPause retries,
+            DiskErrors errors,
+            QemuDisk local,
+            QemuObserver observer,
+            Records records,
+            BackingProtection protection,
+            QemuLink link,
+            QemuDaemons daemons,
+            Function<Volume, OlderCopy> older) {
+        this.exec = exec;
+        this.lock = lock;
+        this.core = core;
+        this.jobs = jobs;
+        this.front = front;
+        this.frozen = frozen;
+        this.vote = vote;
+        this.retries = retries;
+        this.errors = errors;
+        this.local = local;
+        this.observer = observer;
+        this.records = records;
+        this.protection = protection;
+        this.link = link;
+        this.daemons = daemons;
+        this.older = older;
+    }
+
+    public void execute(Decision<Command> decision, Call call) throws HostException {
+        execute(decision, decision.record().volume(), Mirror.OtherSide.EQUAL, call);
+    }
+
+    /**
+     * @param volume the definition for the commands
+     * @param replica answers the primary's requests when a link begins
+     */
+    public void execute(Decision<Command> decision, Volume volume, Mirror.OtherSide replica, Call call)
+            throws HostException {
+        try {
+            Executor.run(new Request(volume, replica, call), _ -> decision, observer.facts());
+        } catch (Postponed e) {
+            LOG.debug("Volume {} keeps waiting for its replica", volume.name());
+        }
+    }
+
+    private static final class Postponed extends HostException {
+        private static final long serialVersionUID = 1L;
+
+        Postponed() {
+            super("the other links cannot be blocked");
+        }
+    }
+
+    private final class Request implements Executor.Host<CopyFacts, Command>, Resync.Ending {
+        private final Volume volume;
+        private final Mirror.OtherSide replica;
+        private final Call call;
+
+        Request(Volume volume, Mirror.OtherSide replica, Call call) {
+            this.volume = volume;
+            this.replica = replica;
+            this.call = call;
+        }
+
+        @Override
+        public CopyFacts facts() throws HostException {
+            return observer.facts();
+        }
+
+        @Override
+        public void save(MirrorRecord record) throws HostException {
+            records.save(record);
+        }
+
+        @Override
+        public void mark(Marker marker, boolean set) {
+            throw new IllegalStateException("the built-in mirror has no marker " + marker);
+        }
+
+        @Override
+        public void run(Command command, CopyFacts facts, MirrorRecord goal) throws HostException {
+            switch (command.kind()) {
+                case SAVE_SPLIT_BRAIN_COPY -> saveSplitBrainCopy(facts.record().of(volume), call);
+                case OPEN_EXPORT -> daemons.openExport(volume, command.argument(), call);
+                case CLOSE_EXPORT -> daemons.stopExport(call);
+                case FORGET_OUTSIDE_CHANGES -> protection.forgetChanges();
+                case FORGET_FRONT_END -> front.forget(call);
+                case STOP_OUTDATED_DAEMON -> daemons.stopOutdatedDaemon(call);
+                case RESUME_TRACKING -> daemons.resumeTracking(volume, command.argument(), call);
+                case SERVE -> daemons.serve(volume, call);
+                case STOP_SERVING -> core.stopExport(call);
+                case START_DAEMON -> daemons.startCore(volume, call);
+                case RESTART_FROZEN ->
+                    frozen.during(call, () -> {
+                        core.stopExport(call);
+                        daemons.serve(volume, call);
+                        return volume;
+                    });
+                case STOP_FRONT_END -> daemons.takeDown(call);
+                case ABORT_FRONT_END -> front.abort(call);
+                case STOP_DAEMONS -> daemons.end(call);
+                case RESTART_AS_REPLICA -> daemons.restartAsReplica(call);
+                case CUT_LINK -> link.cut(List.of(goal.target().orElseThrow()));
+                case CUT_OTHER_LINKS -> link.cutOthers();
+                case CUT_OTHER_LINKS_OR_WAIT -> {
+                    if (!link.cutOthers()) {
+                        throw new Postponed();
+                    }
+                }
+                case CONNECT -> link.open(volume, goal.target().orElseThrow(), call);
+                case ASK_REPLICA -> askReplica();
+                case DRAIN_MIRROR -> link.drain(volume, call);
+                case CANCEL_JOBS -> jobs.endJobs(call);
+                case END_LINK -> link.end(call);
+                case REPORT_CUT -> {
+                    if (vote.isHeld()) {
+                        vote.onCut();
+                    }
+                }
+                case REPORT_LINK_DOWN -> vote.onLink(true);
+                case REPORT_LINK_UP -> vote.onLink(false);
+                case RELEASE_VOTE_HOLD -> vote.release();
+                case ADD_BITMAP -> core.addBitmap(command.argument(), call);
+                case DROP_BITMAP -> core.dropBitmap(command.argument(), call);
+                case COPY_BITMAP -> core.copyBitmap(command.argument(), Bitmaps.DIFFERENT, call);
+                case START_MIRROR -> jobs.startMirror(false, volume.mode(), call);
+                case START_FULL_COPY -> jobs.startMirror(true, volume.mode(), call);
+                case START_DELTA -> startResync(goal, false);
+                case START_COMPARISON -> startResync(goal, true);
+                case STOP_RESYNC -> stopResync(call);
+                case COUNT_FAILURE -> retries.onFailure(System.nanoTime());
+                case KEEP_OLDER_COPY -> older.apply(volume).begin(true, call);
+                case RESUME_OLDER_COPY -> older.apply(volume).begin(false, call);
+                case DROP_OLDER_COPY -> older.apply(volume).drop(call);
+                case RESTORE_OLDER_COPY -> older.apply(volume).restore(call);
+            }
+        }
+
+        private void askReplica() throws HostException {
+            try {
+                replica.begins();
+            } catch (HostException e) {
+                core.dropRemote(call);
+                throw e;
+            }
+        }
+
+        private void startResync(MirrorRecord begun, boolean compares) {
+            var differences = new Differences(local.backing(volume), errors, replica);
+            Resync next = new Resync(exec, core, jobs, front, frozen, lock, this, begun, differences, compares);
+            resync = next;
+            next.start();
+        }
+
+        @Override
+        public void finish(boolean equal, Call later) throws HostException {
+            execute(ResyncRules.finish(facts(), equal, observer.bitmaps(later)), later);
+        }
+
+        @Override
+        public void fail(String why, Call later) throws HostException {
+            observer.detail(why);
+            execute(ResyncRules.fail(facts()), later);
+        }
+    }
+
+    /** Starts saving a split-brain copy if necessary. Throws while the copy is incomplete, so the caller must retry. */
+    private void saveSplitBrainCopy(MirrorRecord before, Call call) throws HostException {
+        if (kept == null || kept.failed() || !kept.isOf(before)) {
+            stopCopy();
+            kept = SplitBrainCopy.begin(
+                    exec, local.backing(before.volume()), local.keptFolder(before.volume()), before, call);
+        }
+        kept.need(call);
+        stopCopy();
+    }
+
+    private void stopCopy() {
+        if (kept != null) {
+            kept.stop();
+        }
+        kept = null;
+    }
+
+    public Optional<String> splitBrainProgress() {
+        return Optional.ofNullable(kept).flatMap(SplitBrainCopy::progress);
+    }
+
+    /** Ends a resync that is under way; the secondary stays inconsistent. */
+    private void stopResync(Call call) throws HostException {
+        Resync current = resync;
+        if (current != null) {
+            current.stop(call);
+            resync = null;
+        }
+    }
+
+    public boolean isResyncing() {
+        return resync != null && resync.underWay();
+    }
+
+    /**
+     * The progress in state SYNCING. Reports the comparison or delta copy if either is running, and otherwise the full
+     * copy.
+     */
+    public Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
+        return resync != null && resync.underWay() ? Optional.of(resync.progress()) : jobs.mirrorProgress(call);
+    }
+
+    /** Ends this agent's background work. The daemons and their jobs keep running. Needs no lock. */
+    public void release() {
+        Resync current = resync;
+        if (current != null) {
+            current.abandon();
+        }
+        stopCopy();
+    }
+}

@@ -1,0 +1,159 @@
+package sfo.ops.volume.qemu.facts;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.DiskProbe;
+import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.disk.DiskErrors.Failure;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.daemon.FailedRequests;
+import sfo.ops.volume.qemu.daemon.FrontEnd;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.Volume;
+
+/** One volume's backing, and the errors that it has had. */
+public final class QemuDisk {
+
+    private final Exec exec;
+    private final Backings backings;
+    private final RecordFile file;
+    private final Path folder;
+    private final CoreDaemon core;
+    private final StorageDaemon fuse;
+    private final FrontEnd front;
+    private final FailedRequests failedRequests;
+    private final DiskErrors errors;
+
+    /** The disk whose failure caused the volume to be cut off; empty once the disk responds again. */
+    private final AtomicReference<Optional<DiskProbe>> failedDisk = new AtomicReference<>(Optional.empty());
+
+    public QemuDisk(
+            Exec exec,
+            Backings backings,
+            RecordFile file,
+            Path folder,
+            CoreDaemon core,
+            StorageDaemon fuse,
+            FrontEnd front,
+            FailedRequests failedRequests,
+            DiskErrors errors) {
+        this.exec = exec;
+        this.backings = backings;
+        this.file = file;
+        this.folder = folder;
+        this.core = core;
+        this.fuse = fuse;
+        this.front = front;
+        this.failedRequests = failedRequests;
+        this.errors = errors;
+    }
+
+    public Backing backing(Volume volume) {
+        return backings.backing(file.group, volume);
+    }
+
+    public Path keptFolder(Volume volume) {
+        return backings.keptFolder(file.group, volume);
+    }
+
+    public BackingGuard guard(Volume volume) {
+        return new BackingGuard(exec, file, core, folder, failedDisk, backing(volume));
+    }
+
+    public Reservation reservation(Volume volume) {
+        return new Reservation(exec, backing(volume), file.sibling("reserved"));
+    }
+
+    public DiskProbe probe(Volume volume) {
+        return new DiskProbe(exec, backing(volume).path());
+    }
+
+    /** Keeps the larger size, so that a definition from before the volume grew cannot truncate its file system. */
+    public Volume neverShrunk(Volume volume) throws HostException {
+        return volume.withBytes(Math.max(volume.bytes(), file.need().volume().bytes()));
+    }
+
+    public void onCutOff(DiskProbe disk) {
+        failedDisk.set(Optional.of(disk));
+    }
+
+    public boolean wasCutOff() {
+        return failedDisk.get().isPresent();
+    }
+
+    /** Stores the pending errors. The probe has emptied the daemon's log, so the next agent would not find them there. */
+    public void recordPendingErrors(Call call) throws HostException {
+        if (failedRequests.hasPending() && file.record().isPresent()) {
+            collectErrors(file.need().volume(), call);
+        }
+    }
+
+    /**
+     * Records the failed requests. Skips failures that a directly visible problem explains. That problem is reported as
+     * a separate fault, which clears as soon as the problem ends.
+     */
+    public void collectErrors(Volume volume, Call call) throws HostException {
+        // Synchronize with the mirror's own probe, so that a diagnosis cannot miss an error that is being recorded.
+        synchronized (failedRequests) {
+            recordFailedRequests(volume, probe(volume), call);
+        }
+    }
+
+    private void recordFailedRequests(Volume volume, DiskProbe disk, Call call) throws HostException {
+        MirrorRecord record = file.need();
+        boolean byKernel = record.role() == Role.PRIMARY && !fuse.running() && front.running();
+        List<FailedRequests.Request> failed = failedRequests.take(
+                disk.path(), volume.bytes(), core.pid(), byKernel ? Optional.of(front.disk()) : Optional.empty());
+        if (failed.isEmpty()
+                || inspectOpenDisk(disk).isPresent()
+                || reservation(record.volume()).isExhausted(call)) {
+            return;
+        }
+        Failure write = record.role() == Role.SECONDARY ? Failure.REPLICA_WRITE : Failure.WRITE;
+        failed.forEach(request -> errors.record(disk.path(), request.write() ? write : Failure.READ, request.cause()));
+    }
+
+    /**
+     * Reports a fault only if it concerns the disk that the daemon has open, because the path may now lead to a
+     * different disk.
+     */
+    public Optional<Fault> inspectOpenDisk(DiskProbe disk) throws HostException {
+        Volume sized = file.need().volume();
+        return disk.inspect(sized)
+                .filter(any -> disk.isShortFile(sized) || core.pid().stream().allMatch(disk::isOpenIn));
+    }
+
+    /** Whether the disk has failed a request of this kind, and has not been proved to work since. */
+    public boolean hasFailed(Volume volume, Failure failure, Call call) throws HostException {
+        collectErrors(volume, call);
+        return errors.has(backing(volume).path(), failure);
+    }
+
+    /**
+     * Refuses a resync that would leave the replica inconsistent, or fill it with the zeros that QEMU reads beyond the end
+     * of a disk.
+     *
+     * @param whole whether the resync reads the whole disk, and not only recent writes
+     */
+    public void needReadable(Volume volume, boolean whole, Call call) throws HostException {
+        DiskProbe disk = probe(volume);
+        Optional<Fault> fault = inspectOpenDisk(disk).filter(any -> disk.isShort(volume));
+        if (fault.isEmpty() && whole && hasFailed(volume, Failure.READ, call)) {
+            fault = errors.fault(disk.path(), volume);
+        }
+        if (fault.isPresent()) {
+            throw new HostException(
+                    "a resync would damage the replica, because " + fault.get().text());
+        }
+    }
+}
