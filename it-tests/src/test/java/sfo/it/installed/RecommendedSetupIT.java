@@ -77,6 +77,14 @@ class RecommendedSetupIT extends Scenario {
         });
 
         dashboard.await(a.address(), "api/v1/status", "g1");
+        dashboard.await(a.address(), "api/v1/outlook", "Appliance a is serving g1");
+        dashboard.await(b.address(), "api/v1/outlook", "Appliance b is ready to take over g1");
+        for (Node member : List.of(a, b)) {
+            Wait.until(
+                    "the history on " + member.name() + " has every operation",
+                    () -> member.sfo.must("history").json().findValuesAsText("kind"),
+                    kinds -> kinds.containsAll(List.of("start", "move", "failover", "undo")));
+        }
         dashboard.await(b.address(), "api/v1/charts/g1/tank", "latencyMillis");
         dashboard.await(b.address(), "api/v1/cluster", "https://" + a.address());
         dashboard.await(b.address(), "api/v1/cluster/lists", "\"service\":\"daily\"");
@@ -145,6 +153,9 @@ class RecommendedSetupIT extends Scenario {
 
     private void addExportAndTarget() {
         a.sfo.must("share create g1 export --nfs --volume tank --client 10.77.0.0/24");
+        assertThat(a.sfo.run("target create g1 vm --volume tank --size 100G --client 10.77.0.0/24 --dry-run")
+                        .out())
+                .contains("not enough space");
         a.sfo.must("target create g1 vm --volume tank --size 32M --client 10.77.0.0/24");
     }
 
