@@ -13,49 +13,26 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.ServerConfig.Libraries;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 
 /**
- * Tells the {@link Preload#SYNC_CHANGES} library which directories are exempt from flushing every change. The rules are
- * stored as comments in the server's configuration, so that they are compared and rolled back with it. The library
- * reads them from a separate file; see {@code flush-rules.h}.
+ * Tells the {@link Preload#SYNC_CHANGES} library which directories are exempt from flushing every change. The library
+ * reads the rules from a file; see {@code flush-rules.h}.
+ *
+ * @param strict the directories that are flushed even where they overlap an exempt one
  */
-public final class FlushRules {
-    private static final String FILE = "flush-rules";
-    private static final String COMMENT = "# Flush rule: ";
-    private static final char EXEMPT = '-';
-    private static final char STRICT = '+';
+public record FlushRules(List<String> exempt, List<String> strict) {
+    private static final FlushRules FLUSH_ALL = new FlushRules(List.of(), List.of());
 
-    private FlushRules() {}
-
-    /** The comment line that tells a server's start which libraries to load. */
-    public static String librariesOf(Optional<ServerSettings> settings, List<Share> shares) {
-        if (settings.filter(ServerSettings::unmodified).isPresent()) {
-            return Preload.UNMODIFIED;
-        }
-        return needLibrary(settings, shares) ? Preload.SYNCED : "";
-    }
-
-    /** @param settings empty if release 0.1.0 made the plan */
-    private static boolean needLibrary(Optional<ServerSettings> settings, List<Share> shares) {
-        return settings.filter(group -> !group.unmodified())
-                .filter(group -> !group.relaxed()
-                        || shares.stream().anyMatch(share -> Durability.of(share, group) == Durability.STRICT))
-                .isPresent();
-    }
-
-    /**
-     * The comment lines; none if every change is flushed.
-     *
-     * @param state the directory of the server's own records, which are always flushed
-     */
-    public static String render(
+    /** @param state the directory of the server's own records, which are always flushed */
+    public static FlushRules of(
             Optional<ServerSettings> settings, List<Share> shares, Map<String, String> mounts, String state)
             throws HostException {
-        if (!needLibrary(settings, shares)) {
-            return "";
+        if (Libraries.of(settings, shares) != Libraries.SYNCED) {
+            return FLUSH_ALL;
         }
         ServerSettings group = settings.orElseThrow();
         Set<Path> exempt = new TreeSet<>();
@@ -69,7 +46,7 @@ public final class FlushRules {
             mounts.values().forEach(mount -> exempt.add(Path.of(mount)));
         }
         if (exempt.isEmpty()) {
-            return "";
+            return FLUSH_ALL;
         }
         Set<Path> strict = new TreeSet<>(Set.of(Path.of(state)));
         for (Share share : shares) {
@@ -77,70 +54,44 @@ public final class FlushRules {
                 strict.add(ShareDirectories.of(share, mounts));
             }
         }
-        StringBuilder out = new StringBuilder();
-        exempt.forEach(directory -> out.append(COMMENT + EXEMPT + directory + "/\n"));
-        strict.forEach(directory -> out.append(COMMENT + STRICT + directory + "/\n"));
-        return out.toString();
-    }
-
-    /** Whether the running server has the library of an earlier release, which would ignore the configuration's rules. */
-    public static boolean needRestart(Server server, String config) {
-        return !Files.exists(server.file(FILE)) && !directories(config, EXEMPT).isEmpty();
+        return new FlushRules(
+                exempt.stream().map(Path::toString).toList(),
+                strict.stream().map(Path::toString).toList());
     }
 
     /**
-     * Prepares for new rules: makes the server flush everything, and syncs the volumes that may have unflushed changes.
+     * Prepares for other rules: makes the server flush everything, and syncs the volumes that may have unflushed changes.
      * This keeps every share at least as durable during the switch as under the old or the new rules.
      */
-    public static void suspend(
-            Exec exec, Server server, String loaded, String config, Collection<String> mounts, Call call)
-            throws HostException {
-        List<Path> exempt = directories(loaded, EXEMPT);
-        if (exempt.isEmpty()
-                || (exempt.equals(directories(config, EXEMPT))
-                        && directories(loaded, STRICT).equals(directories(config, STRICT)))) {
+    void suspend(Exec exec, Server server, Collection<String> mounts, Call call) throws HostException {
+        if (exempt.isEmpty()) {
             return;
         }
-        update(server, "");
+        FLUSH_ALL.install(server);
         for (String mount : mounts) {
-            if (exempt.stream().anyMatch(directory -> directory.startsWith(mount))) {
+            if (exempt.stream().anyMatch(directory -> Path.of(directory).startsWith(mount))) {
                 exec.need(call, "sync", "--file-system", mount);
             }
         }
     }
 
-    /** Applies the configuration's rules to a running server. They take effect with the next file change. */
-    public static void update(Server server, String config) throws HostException {
-        if (Files.exists(server.file(FILE))) {
-            install(server, config);
-        }
-    }
-
-    /** Writes the rules for a server that is about to start. Its runtime files, such as logs, are exempt too. */
-    public static void install(Server server, String config) throws HostException {
-        Set<Path> exempt = new TreeSet<>(Set.of(resolved(server.folder())));
-        for (Path directory : directories(config, EXEMPT)) {
-            exempt.add(resolved(directory));
+    /** The rules take effect with the next file change. The server's runtime files, such as logs, are exempt too. */
+    void install(Server server) throws HostException {
+        Set<Path> unflushed = new TreeSet<>(Set.of(resolved(server.folder())));
+        for (String directory : exempt) {
+            unflushed.add(resolved(Path.of(directory)));
         }
         StringBuilder out = new StringBuilder();
-        exempt.forEach(directory -> out.append(EXEMPT).append(directory).append("/\n"));
-        for (Path directory : directories(config, STRICT)) {
-            Path strict = resolved(directory);
+        unflushed.forEach(directory -> out.append('-').append(directory).append("/\n"));
+        for (String directory : strict) {
+            Path flushed = resolved(Path.of(directory));
             // List a strict directory only if it overlaps an exempt one. This keeps the file short, because the library
             // reads it for each change.
-            if (exempt.stream().anyMatch(other -> other.startsWith(strict) || strict.startsWith(other))) {
-                out.append(STRICT).append(strict).append("/\n");
+            if (unflushed.stream().anyMatch(other -> other.startsWith(flushed) || flushed.startsWith(other))) {
+                out.append('+').append(flushed).append("/\n");
             }
         }
-        RunFiles.write(server.file(FILE), out.toString());
-    }
-
-    private static List<Path> directories(String config, char kind) {
-        String prefix = COMMENT + kind;
-        return config.lines()
-                .filter(line -> line.startsWith(prefix))
-                .map(line -> Path.of(line.substring(prefix.length())))
-                .toList();
+        RunFiles.write(server.file("flush-rules"), out.toString());
     }
 
     /**

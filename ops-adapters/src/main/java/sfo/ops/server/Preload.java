@@ -28,12 +28,6 @@ public enum Preload {
     GANESHA_ACCESS("ganesha-access.so"),
     TRACE_FLUSHES("trace-flushes.so");
 
-    /** A comment line for the configuration of a server that runs with {@link #SYNC_CHANGES}. */
-    public static final String SYNCED = "# Every change is flushed by sync-changes.so.\n";
-
-    /** A comment line for the configuration of a server that runs without any library. */
-    public static final String UNMODIFIED = "# This server runs unmodified.\n";
-
     /**
      * A server's file that is empty if its build has passed the self-test. The libraries read its size (see
      * {@code unproved.h}), and smb.conf includes it.

@@ -16,6 +16,9 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
 import sfo.ops.server.FlushRules;
+import sfo.ops.server.ServerConfig;
+import sfo.ops.server.ServerConfig.Libraries;
+import sfo.ops.server.ServerConfig.Options;
 import sfo.ops.server.ShareDirectories;
 import sfo.ops.share.nfs.NameService.Host;
 import sfo.protocol.model.Durability;
@@ -23,6 +26,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.NfsExports;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
 
@@ -84,11 +88,11 @@ public final class NfsConf {
      * of the underlying file system, so they stay valid only on a block-level replica.
      */
     static String render(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
-        return rendered(server, addresses).config();
+        return rendered(server, addresses).config().text();
     }
 
     /** The results of {@link #render} and {@link #exports}. */
-    record Rendered(String config, String exports) {}
+    record Rendered(ServerConfig config, String exports) {}
 
     /**
      * Renders the configuration and the export list together. Decoding the shares only once saves time in a failover
@@ -101,8 +105,12 @@ public final class NfsConf {
         for (Block block : blocks) {
             export(out, server, block, mixed.contains(block.export.share().name()), addresses);
         }
-        out.append(FlushRules.render(server.settings(), server.shares(), server.mounts(), server.state()));
-        return new Rendered(out.toString(), exports(blocks));
+
+        Options options = new Options(
+                Libraries.of(server.settings(), server.shares()),
+                server.settings().map(ServerSettings::nfsLease),
+                FlushRules.of(server.settings(), server.shares(), server.mounts(), server.state()));
+        return new Rendered(new ServerConfig(out.toString(), options), exports(blocks));
     }
 
     /** The IDs and mount paths that the server reports when it serves all exports, sorted. */

@@ -1,9 +1,7 @@
 package sfo.ops.share.nfs;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
-import sfo.ops.server.FlushRules;
+import sfo.ops.server.ServerConfig;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /** The server-wide blocks of a group's ganesha.conf. */
@@ -12,9 +10,6 @@ final class NfsGlobals {
     private static final int FORMER_LEASE = 8;
 
     private static final int FORMER_GRACE = 10;
-
-    private static final String LEASE = "# NFSv4 lease: ";
-    private static final Pattern RENDERED_LEASE = Pattern.compile("^" + LEASE + "(\\d+)$", Pattern.MULTILINE);
 
     /** The file with the NFSv4 block. It is separate because the grace period is chosen at each start. */
     static final String V4_FILE = "nfsv4.conf";
@@ -41,18 +36,14 @@ final class NfsGlobals {
         return config.contains(LOCKS);
     }
 
-    static int lease(String config) {
-        Matcher lease = RENDERED_LEASE.matcher(config);
-        return lease.find() ? Integer.parseInt(lease.group(1)) : FORMER_LEASE;
+    static int lease(ServerConfig config) {
+        return config.options().nfsLease().orElse(FORMER_LEASE);
     }
 
     static String render(NfsServer server) throws HostException {
         StringBuilder out = new StringBuilder();
         out.append("# Made by simple-failover for group ").append(server.group());
         out.append("; changes are lost. See: sfo share\n");
-        server.settings()
-                .ifPresent(settings -> out.append(LEASE + settings.nfsLease() + "\n")
-                        .append(FlushRules.librariesOf(server.settings(), server.shares())));
         out.append("NFS_CORE_PARAM {\n    Protocols = 3, 4;\n    NFS_Port = 2049;\n    MNT_Port = 20048;\n");
         out.append("    mount_path_pseudo = true;\n    fsid_device = false;\n");
         boolean locks = NfsLocks.enabled(server);

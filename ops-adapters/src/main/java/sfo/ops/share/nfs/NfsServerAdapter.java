@@ -23,11 +23,12 @@ import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
-import sfo.ops.server.FlushRules;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
+import sfo.ops.server.ServerConfig;
+import sfo.ops.server.ServerConfig.Libraries;
 import sfo.ops.server.ServerLogs;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.plan.Facts;
@@ -41,7 +42,7 @@ import sfo.protocol.plan.Resource.NfsServer;
  * affected. Share options use Ganesha's names. {@code Squash} defaults to {@code Root_Squash}, and {@code guest} has
  * no effect on NFS.
  *
- * <p>Facts: {@code running} (yes or broken), {@code config} as the server loaded it, and {@code exports} as the server
+ * <p>Facts: {@code running} (yes or broken), {@code config} and {@code options} as the server loaded them, and {@code exports} as the server
  * reports them.
  */
 public final class NfsServerAdapter implements Adapter<NfsServer> {
@@ -94,15 +95,15 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         if (servers.processes(server).isEmpty()) {
             return Facts.NOTHING;
         }
-        String config = RunFiles.read(server.file(LOADED));
+        ServerConfig config = ServerConfig.of(server, RunFiles.read(server.file(LOADED)));
         Exec.Output exports = showExports(server, call);
-        if (config.isEmpty()) { // A change was interrupted.
-            return Facts.of("running", "broken", "config", readConfig(server));
+        if (config.text().isEmpty()) { // A change was interrupted.
+            return ServerConfig.of(server, readConfig(server)).facts().with("running", "broken");
         }
-        if (!exports.ok() || !servers.listens(server, PORT) || lostMonitor(server, config)) {
-            return Facts.of("running", "broken", "config", config);
+        if (!exports.ok() || !servers.listens(server, PORT) || lostMonitor(server, config.text())) {
+            return config.facts().with("running", "broken");
         }
-        return Facts.of("running", "yes", "config", config, "exports", exports(exports.out()));
+        return config.facts().with("running", "yes").with("exports", exports(exports.out()));
     }
 
     private static String readConfig(Server server) throws HostException {
@@ -137,7 +138,9 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     public boolean holds(NfsServer resource, Facts facts) {
         try {
             return facts.get("running").equals("yes")
-                    && facts.get("config").equals(NfsConf.render(resource, addresses.current(resource)))
+                    && ServerConfig.of(facts)
+                            .equals(NfsConf.rendered(resource, addresses.current(resource))
+                                    .config())
                     && facts.get("exports").equals(NfsConf.exports(resource));
         } catch (HostException wrongResource) {
             return false;
@@ -146,7 +149,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
 
     @Override
     public void warmUp(NfsServer resource) throws HostException {
-        NfsConf.rendered(resource, Map.of());
+        ServerConfig.of(NfsConf.rendered(resource, Map.of()).config().facts());
     }
 
     @Override
@@ -175,7 +178,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         if (before.isNothing()) {
             stop(servers.server(resource.group(), "nfs"), call);
         } else {
-            make(resource, before.get("config"), before.get("exports"), call);
+            make(resource, ServerConfig.of(before), before.get("exports"), call);
         }
     }
 
@@ -190,26 +193,28 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     }
 
     /** Makes the server use this configuration, by reloading it if possible and otherwise by restarting it. */
-    private void make(NfsServer resource, String config, String exports, Call call) throws HostException {
+    private void make(NfsServer resource, ServerConfig wanted, String exports, Call call) throws HostException {
         Server server = servers.server(resource.group(), "nfs");
         List<Path> seen = visibleDirectories(resource);
-        String loaded = RunFiles.read(server.file(LOADED));
-        String there = readConfig(server);
+        ServerConfig current = ServerConfig.of(server, RunFiles.read(server.file(LOADED)));
+        String loaded = current.text();
+        String config = wanted.text();
+        String there = ServerConfig.of(server, readConfig(server)).text();
         String unmoved = NfsConf.withoutMovedExports(loaded, config);
         boolean inPlace = servers.listens(server, PORT)
                 && global(loaded).equals(global(config))
                 && NfsConf.isReloadable(loaded, unmoved)
                 && NfsConf.isReloadable(unmoved, config)
                 && !lostMonitor(server, config)
-                && !FlushRules.needRestart(server, config)
+                && !current.needsRestartFor(wanted)
                 && showExports(server, call).ok()
                 && servers.hiddenFrom(server, seen).isEmpty();
-        FlushRules.suspend(exec, server, loaded, config, resource.mounts().values(), call);
+        current.prepareFor(wanted, exec, server, resource.mounts().values(), call);
         Call rest = call;
         if (!inPlace) {
-            rest = start(resource, server, config, seen, call);
+            rest = start(resource, server, wanted, seen, call);
             ServerResolver.install(exec, servers, server, resource.shares(), rest);
-        } else if (!loaded.equals(config) || !there.equals(config)) {
+        } else if (!current.equals(wanted) || !there.equals(config)) {
             if (!there.equals(loaded) || !unmoved.equals(loaded)) {
                 // Delete the record of the loaded configuration, because it cannot be trusted during this change. If
                 // the reload is interrupted, the missing record forces a restart.
@@ -221,7 +226,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             rest = reload(server, config, unmoved.equals(loaded) ? call : reload(server, unmoved, call));
         }
         awaitExports(server, exports, rest);
-        FlushRules.update(server, config);
+        wanted.installOptions(server);
         RunFiles.write(server.file(LOADED), config);
     }
 
@@ -275,26 +280,27 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 server, call, wait -> servers.await(server, () -> "reload its exports", reloaded, wait));
     }
 
-    private Call start(NfsServer resource, Server server, String config, List<Path> seen, Call call)
+    private Call start(NfsServer resource, Server server, ServerConfig wanted, List<Path> seen, Call call)
             throws HostException {
+        String config = wanted.text();
         PortMapper.require();
         finishRequests(server, call);
         stop(server, call);
         RunFiles.write(server.file(CONF), config);
-        FlushRules.install(server, config);
+        wanted.installOptions(server);
         RunFiles.write(server.file("dbus.conf"), bus(server));
         String script = servers.script("nfs-server.sh", server).toString();
         Path state = Path.of(resource.state());
-        int lease = NfsGlobals.lease(config);
+        int lease = NfsGlobals.lease(wanted);
         int grace = NfsLease.begin(state, lease);
         List<String> argv =
                 new ArrayList<>(NfsGrace.prepare(servers, server, state, grace, NfsGlobals.enablesLocks(config)));
         argv.addAll(List.of("/bin/sh", script, server.folder().toString()));
         RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, lease, grace));
-        boolean synced = config.contains(Preload.SYNCED);
+        boolean synced = wanted.options().libraries() == Libraries.SYNCED;
         // Even an unmodified server gets this library, because it decides what clients may read.
         List<Preload> libraries = new ArrayList<>(List.of(Preload.GANESHA_ACCESS));
-        if (!config.contains(Preload.UNMODIFIED)) {
+        if (wanted.options().libraries() != Libraries.UNMODIFIED) {
             libraries.add(Preload.GANESHA_RECOVERY);
         }
         if (synced) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -18,6 +19,9 @@ import sfo.ops.server.FlushRules;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
+import sfo.ops.server.ServerConfig;
+import sfo.ops.server.ServerConfig.Libraries;
+import sfo.ops.server.ServerConfig.Options;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.Invalid;
@@ -56,6 +60,15 @@ public final class SmbConf {
         return CONNECTION_SETTING.matcher(config).replaceAll("");
     }
 
+    static ServerConfig config(SmbServer server, Path folder) throws HostException {
+        return new ServerConfig(
+                render(server, folder),
+                new Options(
+                        Libraries.of(server.settings(), server.shares()),
+                        Optional.empty(),
+                        FlushRules.of(server.settings(), server.shares(), server.mounts(), server.state())));
+    }
+
     /**
      * Renders the configuration. Unless a share has client durability, every write is flushed, either by
      * {@link Preload#SYNC_CHANGES} or by {@code sync always}. A share that is also exported over NFS grants no leases,
@@ -79,7 +92,7 @@ public final class SmbConf {
         StringBuilder out = new StringBuilder();
         out.append("# Made by simple-failover for group ").append(server.group());
         out.append("; changes are lost. See: sfo share\n");
-        out.append(FlushRules.render(server.settings(), server.shares(), server.mounts(), server.state()));
+
         out.append("[global]\n");
         Map<String, Object> global = new LinkedHashMap<>();
         global.put("netbios name", netbiosName(server.group()));
@@ -114,7 +127,7 @@ public final class SmbConf {
         global.put("max log size", "4096");
         server.domain().map(DomainMember::settings).ifPresent(global::putAll);
         global.putAll(serverWide(server.shares()));
-        out.append(FlushRules.librariesOf(server.settings(), server.shares()));
+
         global.forEach((key, value) -> line(out, key, value));
         if (!server.mixed().isEmpty() && InstalledModules.hasDirectoryLeases()) {
             out.append(NO_DIRECTORY_LEASES);

@@ -15,11 +15,12 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.exec.Tools;
-import sfo.ops.server.FlushRules;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
+import sfo.ops.server.ServerConfig;
+import sfo.ops.server.ServerConfig.Libraries;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
@@ -32,7 +33,7 @@ import sfo.protocol.plan.Resource.SmbServer;
  *
  * <p>Share changes are applied to the running server. Only the clients whose access has changed must reconnect.
  *
- * <p>Facts: {@code running} (yes or broken), {@code config} as the server loaded it, and {@code served} as the server
+ * <p>Facts: {@code running} (yes or broken), {@code config} and {@code options} as the server loaded them, and {@code served} as the server
  * reports it.
  */
 public final class SmbServerAdapter implements Adapter<SmbServer> {
@@ -84,12 +85,12 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (servers.processes(server).isEmpty()) {
             return Facts.NOTHING;
         }
-        String config = RunFiles.read(server.file(LOADED));
-        if (config.isEmpty()) { // A change was interrupted.
-            return Facts.of("running", "broken", "config", ConfChange.withoutResets(RunFiles.read(server.file(CONF))));
+        ServerConfig config = ServerConfig.of(server, RunFiles.read(server.file(LOADED)));
+        if (config.text().isEmpty()) { // A change was interrupted.
+            return written(server).facts().with("running", "broken");
         }
-        if (!isFullyRunning(server, config)) {
-            return Facts.of("running", "broken", "config", config);
+        if (!isFullyRunning(server, config.text())) {
+            return config.facts().with("running", "broken");
         }
         Map<String, String> said = probe.known(resource.group(), resource.shares(), call);
         String served = said.entrySet().stream()
@@ -97,7 +98,11 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
                 .map(Map.Entry::getKey)
                 .sorted()
                 .collect(Collectors.joining(" "));
-        return Facts.of("running", "yes", "config", config, "served", served);
+        return config.facts().with("running", "yes").with("served", served);
+    }
+
+    private static ServerConfig written(Server server) throws HostException {
+        return ServerConfig.of(server, ConfChange.withoutResets(RunFiles.read(server.file(CONF))));
     }
 
     /** Whether the server listens and, in a domain, has the winbindd that logins need. */
@@ -111,9 +116,14 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         Path folder = servers.server(resource.group(), "smb").folder();
         String all = resource.shares().stream().map(Share::name).sorted().collect(Collectors.joining(" "));
         try {
-            return facts.get("running").equals("yes")
-                    && SmbConf.withoutConnectionSettings(facts.get("config"))
-                            .equals(SmbConf.withoutConnectionSettings(SmbConf.render(resource, folder)))
+            if (!facts.get("running").equals("yes")) {
+                return false;
+            }
+            ServerConfig loaded = ServerConfig.of(facts);
+            ServerConfig wanted = SmbConf.config(resource, folder);
+            return loaded.options().equals(wanted.options())
+                    && SmbConf.withoutConnectionSettings(loaded.text())
+                            .equals(SmbConf.withoutConnectionSettings(wanted.text()))
                     && facts.get("served").equals(all);
         } catch (HostException wrongResource) {
             return false;
@@ -122,14 +132,16 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     @Override
     public void warmUp(SmbServer resource) throws HostException {
-        SmbConf.sections(
-                SmbConf.render(resource, servers.server(resource.group(), "smb").folder()));
+        Facts facts = SmbConf.config(
+                        resource, servers.server(resource.group(), "smb").folder())
+                .facts();
+        SmbConf.sections(ServerConfig.of(facts).text());
     }
 
     @Override
     public void apply(SmbServer resource, Call call) throws HostException {
         Server server = servers.server(resource.group(), "smb");
-        String config = SmbConf.render(resource, server.folder());
+        ServerConfig config = SmbConf.config(resource, server.folder());
         ShareDirectories.require(resource.shares(), resource.mounts());
         SmbConf.makeState(Path.of(resource.state()));
         if (make(server, config, resource, call)) {
@@ -157,7 +169,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (before.isNothing()) {
             servers.stop(server, GRACE, call);
         } else {
-            make(server, before.get("config"), resource, call);
+            make(server, ServerConfig.of(before), resource, call);
         }
     }
 
@@ -172,24 +184,26 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     }
 
     /** Makes the server use this configuration. Returns true after a reload, and false if it had to be started. */
-    private boolean make(Server server, String config, SmbServer resource, Call call) throws HostException {
-        String loaded = RunFiles.read(server.file(LOADED));
-        String there = ConfChange.withoutResets(RunFiles.read(server.file(CONF)));
+    private boolean make(Server server, ServerConfig wanted, SmbServer resource, Call call) throws HostException {
+        ServerConfig current = ServerConfig.of(server, RunFiles.read(server.file(LOADED)));
+        String loaded = current.text();
+        String config = wanted.text();
+        String there = written(server).text();
         ConfChange change = new ConfChange(loaded, config);
         boolean running = isFullyRunning(server, loaded);
-        FlushRules.suspend(exec, server, loaded, config, resource.mounts().values(), call);
+        current.prepareFor(wanted, exec, server, resource.mounts().values(), call);
         if (!running
-                || FlushRules.needRestart(server, config)
+                || current.needsRestartFor(wanted)
                 || change.needsRestart()
                 || !servers.hiddenFrom(server, visibleDirectories(resource)).isEmpty()) {
             if (running) {
                 clients.drain(server.group(), () -> false, call);
             }
-            start(server, config, resource, call);
+            start(server, wanted, resource, call);
             return false;
         }
-        if (loaded.equals(config) && there.equals(config)) {
-            FlushRules.update(server, config);
+        if (current.equals(wanted) && there.equals(config)) {
+            wanted.installOptions(server);
             return false;
         }
         call.progress().accept("updating the SMB shares of " + server.group() + " without a restart");
@@ -214,7 +228,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (!there.equals(loaded)) {
             disconnectAffected(server, new ConfChange(there, config), call);
         }
-        FlushRules.update(server, config);
+        wanted.installOptions(server);
         RunFiles.write(server.file(LOADED), config);
         return true;
     }
@@ -256,10 +270,11 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         clients.disconnect(server, affected, call);
     }
 
-    private void start(Server server, String config, SmbServer resource, Call call) throws HostException {
+    private void start(Server server, ServerConfig wanted, SmbServer resource, Call call) throws HostException {
+        String config = wanted.text();
         servers.stop(server, GRACE, call);
         SmbConf.write(server, config);
-        FlushRules.install(server, config);
+        wanted.installOptions(server);
         List<Preload> libraries = new ArrayList<>(
                 List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES, Preload.WHOLE_LISTINGS, Preload.GUARD_SHARES));
         List<String> command = new ArrayList<>(pinModules(server, config));
@@ -274,11 +289,12 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         } else {
             PersistentHandles.discard(resource);
         }
-        boolean synced = config.contains(Preload.SYNCED);
+        boolean synced = wanted.options().libraries() == Libraries.SYNCED;
         if (synced) {
             libraries.add(Preload.SYNC_CHANGES);
         }
-        command.addAll(Preload.prepare(servers, server, config.contains(Preload.UNMODIFIED) ? List.of() : libraries));
+        boolean unmodified = wanted.options().libraries() == Libraries.UNMODIFIED;
+        command.addAll(Preload.prepare(servers, server, unmodified ? List.of() : libraries));
         GuardedShares.install(server, config, resource.mounts().values());
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         command.add(GuestOwner.KEEP_MAPPING);

@@ -13,13 +13,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Samples;
 import sfo.ops.server.FlushRules;
+import sfo.ops.server.GroupServers;
 import sfo.ops.share.ServerHost;
 import sfo.ops.share.smb.SmbFile;
 import sfo.ops.share.smb.SmbFile.Request;
+import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
+import sfo.protocol.plan.Facts;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
@@ -117,10 +120,35 @@ class ClientDurabilityTest extends ServedDisk {
     }
 
     @Test
+    void aServerThatRelease040StartedKeepsRunningAndStoresItsChangesOnReturningToStrict() throws Exception {
+        serve("ext4", CLIENT);
+        GroupServers servers = host.servers("a");
+        GroupServers.Server server = servers.server(host.group, "smb");
+        sh("""
+                cd $0; rm options
+                sed -i -e "/^.global/i # Flush rule: -$1/\\n# Flush rule: +$2/" \\
+                    -e '/^.global/a # Every change is flushed by sync-changes.so.' smb.conf smb.conf.loaded
+                """, server.folder(), host.volume, host.state());
+        Long smbd = servers.programs(server).get("smbd");
+        SmbServerAdapter adapter = new SmbServerAdapter(EXEC, servers);
+        Facts before = adapter.inspect(host.smbServer(), call());
+        host.smb("guest", "%", "mkdir before");
+        assertThat(recovered("ext4", "before")).isEmpty();
+
+        host.serveSmb(ServerSettings.DEFAULT, List.of(Samples.smb("guest", 2, "")), "guest");
+        assertThat(recovered("ext4", "before")).isNotEmpty();
+
+        adapter.revert(host.smbServer(), before, call());
+        host.smb("guest", "%", "mkdir reverted");
+        assertThat(recovered("ext4", "reverted")).isEmpty();
+        assertThat(servers.programs(server)).containsEntry("smbd", smbd);
+    }
+
+    @Test
     void recoveryRecordsAndContinuousSharesAreNeverExempt() throws Exception {
         Share continuous = Samples.guestShare("vm", 1, "vm", Map.of(ContinuousShares.OPTION, "yes"));
 
-        assertThat(FlushRules.render(Optional.of(CLIENT), List.of(continuous), Map.of("tank", "/tank"), "/tank/.sfo"))
-                .contains("-/tank/\n", "+/tank/.sfo/\n", "+/tank/vm/\n");
+        assertThat(FlushRules.of(Optional.of(CLIENT), List.of(continuous), Map.of("tank", "/tank"), "/tank/.sfo"))
+                .isEqualTo(new FlushRules(List.of("/tank"), List.of("/tank/.sfo", "/tank/vm")));
     }
 }
