@@ -508,7 +508,7 @@ public final class GroupServers {
                 return true;
             }
             // Also treat the server as exited if it still has no process after the start timeout. hasExited() needs the
-            // main process ID, which is not recorded if the command has not begun or an earlier release started it.
+            // main process ID, which is not recorded if the command has not begun.
             if (hasExited(server)
                     || (System.nanoTime() - began > START.toNanos()
                             && found(server).isEmpty())) {

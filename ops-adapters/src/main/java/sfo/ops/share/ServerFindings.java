@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
@@ -52,6 +53,7 @@ public final class ServerFindings {
                     "to restart them, run on the active appliance: sfo group set " + group.name()
                             + " --durability strict"));
         }
+        outdated(group).ifPresent(found::add);
         GuardedShares.finding(servers, smb, group.members().size()).ifPresent(found::add);
         Set<Path> files = openFiles(smb, mounts.values());
         if (PersistentHandles.areUsedFor(group.shares())) {
@@ -87,6 +89,28 @@ public final class ServerFindings {
             }
         }
         return found;
+    }
+
+    /** Names the servers that a release before 0.4.0 started. They keep serving, but nothing adapts to them. */
+    private Optional<Reason> outdated(GroupDefinition group) throws HostException {
+        List<String> kinds = new ArrayList<>();
+        for (String kind : List.of("smb", "nfs", "iscsi")) {
+            Server server = servers.server(group.name(), kind);
+            boolean kernel = kind.equals("nfs") && group.byKernel().contains(KernelServer.NFS);
+            // Since 0.4.0, each start writes this file.
+            if (!kernel
+                    && !Files.exists(server.file(Preload.UNPROVED))
+                    && !servers.processes(server).isEmpty()) {
+                kinds.add(kind);
+            }
+        }
+        return kinds.isEmpty()
+                ? Optional.empty()
+                : Optional.of(ReasonCode.CODE_REPLACED.warns(
+                        "A release before 0.4.0 started these servers of group " + group.name() + ": "
+                                + String.join(", ", kinds) + ". They may ignore newer settings.",
+                        "to start new servers, run: sfo move " + group.name()
+                                + (group.members().size() > 2 ? " --to APPLIANCE" : "")));
     }
 
     private boolean isUnsynced(Server server) throws HostException {

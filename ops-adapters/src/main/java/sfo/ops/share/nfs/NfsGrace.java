@@ -99,9 +99,8 @@ public final class NfsGrace {
     public String end(Call call) throws HostException {
         String subject = "the NFS server of " + server.group();
         if (!isReported() && !servers.processes(server).isEmpty()) {
-            throw new HostException(
-                    subject
-                            + " does not report its grace period, as when it runs unmodified or an earlier release started it; the period ends by itself");
+            throw new HostException(subject
+                    + " does not report its grace period, as when it runs unmodified ; the period ends by itself");
         }
         List<Wait> waits = waits("now");
         if (waits.isEmpty()) {

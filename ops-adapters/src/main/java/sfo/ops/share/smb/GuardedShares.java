@@ -34,7 +34,7 @@ public final class GuardedShares {
     /** A dataset or subvolume anywhere in a share can have these. */
     private static final List<String> NESTED = List.of(".sfo", ".zfs");
 
-    /** The library's list of mount points. A server that an earlier release started has none. */
+    /** The library's list of mount points. A server that release 0.4.0 started has none. */
     private static final String VOLUMES = "volumes";
 
     private static final String VETO = "veto files";

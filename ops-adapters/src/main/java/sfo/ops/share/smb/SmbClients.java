@@ -64,7 +64,7 @@ public final class SmbClients {
 
     /**
      * Closes all connections before the address or the server goes away. The server then leaves new connections
-     * unanswered for a few seconds. Does nothing if an earlier release started the server.
+     * unanswered for a few seconds. Does nothing if the server runs unmodified.
      *
      * @param abandoned returns true to end the wait early
      */
