@@ -1,13 +1,14 @@
 package sfo.ops.exec;
 
 import com.sun.jna.LastErrorException;
-import com.sun.jna.Native;
 import com.sun.jna.NativeLong;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.HostException;
+import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 
 /** Native code from {@code src/main/c}. It runs from memory, because a directory may be full or mounted noexec. */
 public final class Bundled {
@@ -23,20 +24,6 @@ public final class Bundled {
 
     private final String name;
     private @Nullable String path;
-
-    private static final class C {
-        static {
-            Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int memfd_create(String name, int flags) throws LastErrorException;
-
-        static native NativeLong write(int fd, byte[] data, NativeLong bytes);
-
-        static native int close(int fd);
-    }
 
     private Bundled(String name) {
         this.name = name;
@@ -75,8 +62,8 @@ public final class Bundled {
             byte[] program = read(name);
             Path descriptors = Path.of("/proc/self/fd").toRealPath();
             int fd = createFile();
-            if (C.write(fd, program, new NativeLong(program.length)).intValue() != program.length) {
-                C.close(fd);
+            if (RawLibc.write(fd, program, new NativeLong(program.length)).intValue() != program.length) {
+                Libc.close(fd);
                 throw new IOException("the write to memory failed");
             }
             return descriptors + "/" + fd;
@@ -87,10 +74,10 @@ public final class Bundled {
 
     private int createFile() {
         try {
-            return C.memfd_create(name, MFD_CLOEXEC | MFD_EXEC);
+            return Libc.memfd_create(name, MFD_CLOEXEC | MFD_EXEC);
         } catch (LastErrorException unknownFlag) {
             // Kernels before 6.3 lack MFD_EXEC, and make every memfd executable.
-            return C.memfd_create(name, MFD_CLOEXEC);
+            return Libc.memfd_create(name, MFD_CLOEXEC);
         }
     }
 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import sfo.ops.libc.Libc;
 
 /**
  * A new loop device, which the kernel detaches once this object is closed and the device is unmounted. Used instead of
@@ -18,22 +19,7 @@ public final class LoopDevice implements AutoCloseable {
     private static final int CONFIG_BYTES = 304;
     private static final int FLAGS = 60;
     private static final int AUTOCLEAR = 4;
-    private static final int EBUSY = 16;
     private static final int ATTEMPTS = 64;
-
-    private static final class C {
-        static {
-            com.sun.jna.Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(String path, int flags) throws LastErrorException;
-
-        static native int ioctl(int fd, NativeLong request, ByteBuffer argument) throws LastErrorException;
-
-        static native int close(int fd);
-    }
 
     private final Path path;
     private final int fd;
@@ -48,20 +34,20 @@ public final class LoopDevice implements AutoCloseable {
         int control = -1;
         int backing = -1;
         try {
-            control = C.open("/dev/loop-control", O_RDWR_CLOEXEC);
-            backing = C.open(file.toString(), O_RDWR_CLOEXEC);
+            control = Libc.open("/dev/loop-control", O_RDWR_CLOEXEC);
+            backing = Libc.open(file.toString(), O_RDWR_CLOEXEC);
             ByteBuffer config = ByteBuffer.allocateDirect(CONFIG_BYTES).order(ByteOrder.nativeOrder());
             config.putInt(0, backing).putInt(FLAGS, AUTOCLEAR);
             for (int attempt = 1; ; attempt++) {
-                Path path = Path.of("/dev/loop" + C.ioctl(control, LOOP_CTL_GET_FREE, config));
-                int fd = C.open(path.toString(), O_RDWR_CLOEXEC);
+                Path path = Path.of("/dev/loop" + Libc.ioctl(control, LOOP_CTL_GET_FREE, config));
+                int fd = Libc.open(path.toString(), O_RDWR_CLOEXEC);
                 try {
-                    C.ioctl(fd, LOOP_CONFIGURE, config);
+                    Libc.ioctl(fd, LOOP_CONFIGURE, config);
                     return new LoopDevice(path, fd);
                 } catch (LastErrorException e) {
-                    C.close(fd);
+                    Libc.close(fd);
                     // Another process may have taken the same free device.
-                    if (e.getErrorCode() != EBUSY || attempt == ATTEMPTS) {
+                    if (e.getErrorCode() != Libc.EBUSY || attempt == ATTEMPTS) {
                         throw e;
                     }
                 }
@@ -76,7 +62,7 @@ public final class LoopDevice implements AutoCloseable {
 
     private static void closeIfOpen(int fd) {
         if (fd >= 0) {
-            C.close(fd);
+            Libc.close(fd);
         }
     }
 
@@ -86,6 +72,6 @@ public final class LoopDevice implements AutoCloseable {
 
     @Override
     public void close() {
-        C.close(fd);
+        Libc.close(fd);
     }
 }

@@ -2,7 +2,6 @@ package sfo.ops.exec;
 
 import com.sun.jna.LastErrorException;
 import com.sun.jna.NativeLong;
-import com.sun.jna.Pointer;
 import com.sun.jna.ptr.IntByReference;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import sfo.ops.libc.Libc;
 
 /**
  * System calls that the JDK lacks, for file systems and for the sockets of other processes and libraries. Access to
@@ -29,14 +29,12 @@ import java.util.Set;
 public final class Native {
     private static final int SYS_PIDFD_OPEN = 434;
     private static final int SYS_PIDFD_GETFD = 438;
-    private static final int SOL_SOCKET = 1;
     private static final int SO_KEEPALIVE = 9;
     private static final int IPPROTO_TCP = 6;
     private static final int TCP_NODELAY = 1;
     private static final int TCP_CONGESTION = 13;
     private static final int ALGORITHM_BYTES = 16;
     private static final byte[] CUBIC = "cubic".getBytes(StandardCharsets.US_ASCII);
-    private static final int ENOENT = 2;
     private static final int TCP_KEEPIDLE = 4;
     private static final int TCP_KEEPINTVL = 5;
     private static final int TCP_KEEPCNT = 6;
@@ -58,10 +56,6 @@ public final class Native {
     private static final int BYTES_RECEIVED = 128;
     private static final int TCP_INFO_BYTES = 136;
     private static final int O_EXCL = 0x80;
-    private static final int O_CLOEXEC = 0x80000;
-    private static final int EBUSY = 16;
-    private static final int ENXIO = 6;
-    private static final int SEEK_DATA = 3;
     private static final int PR_SET_IO_FLUSHER = 57;
     private static final int EPERM = 1;
     private static final int SHUT_RDWR = 2;
@@ -71,41 +65,6 @@ public final class Native {
      * (ENOPROTOOPT, EOPNOTSUPP).
      */
     private static final Set<Integer> NOT_A_TCP_SOCKET = Set.of(9, 88, 92, 95);
-
-    /** The libc functions that this class calls. */
-    private static final class C {
-        static {
-            com.sun.jna.Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native NativeLong syscall(NativeLong number, NativeLong a, NativeLong b, NativeLong c)
-                throws LastErrorException;
-
-        static native int setsockopt(int fd, int level, int name, IntByReference value, int length)
-                throws LastErrorException;
-
-        static native int setsockopt(int fd, int level, int name, byte[] value, int length) throws LastErrorException;
-
-        static native int getsockopt(int fd, int level, int name, ByteBuffer value, IntByReference length)
-                throws LastErrorException;
-
-        static native int shutdown(int fd, int how) throws LastErrorException;
-
-        static native int close(int fd);
-
-        static native int statvfs(String path, ByteBuffer found) throws LastErrorException;
-
-        static native int open(String path, int flags) throws LastErrorException;
-
-        static native int prctl(int option, NativeLong a, NativeLong b, NativeLong c, NativeLong d)
-                throws LastErrorException;
-
-        static native long lseek(int fd, long offset, int whence) throws LastErrorException;
-
-        static native int mlock(Pointer address, NativeLong bytes) throws LastErrorException;
-    }
 
     /**
      * A TCP socket that listens or is connected.
@@ -152,7 +111,7 @@ public final class Native {
                     }
                 }
             } finally {
-                C.close(process);
+                Libc.close(process);
             }
         }
         return found;
@@ -164,7 +123,7 @@ public final class Native {
         try {
             return fetched(process, fd, limit);
         } finally {
-            C.close(process);
+            Libc.close(process);
         }
     }
 
@@ -175,7 +134,7 @@ public final class Native {
         try {
             socket = syscall(SYS_PIDFD_GETFD, process, fd, 0);
             if (get(socket, TCP_INFO, TCP_INFO_BYTES).get(STATE) == ESTABLISHED) {
-                C.shutdown(socket, SHUT_RDWR);
+                Libc.shutdown(socket, SHUT_RDWR);
             }
         } catch (LastErrorException e) {
             if (e.getErrorCode() != ENOTCONN && !NOT_A_TCP_SOCKET.contains(e.getErrorCode())) {
@@ -183,19 +142,19 @@ public final class Native {
             }
         } finally {
             if (socket >= 0) {
-                C.close(socket);
+                Libc.close(socket);
             }
-            C.close(process);
+            Libc.close(process);
         }
     }
 
     /** Whether this host itself uses a block device, or a part of it: a mount, a RAID, a volume manager, a pool, swap. */
     public static boolean isUsed(Path device) throws IOException {
         try {
-            C.close(C.open(device.toString(), O_EXCL | O_CLOEXEC));
+            Libc.close(Libc.open(device.toString(), O_EXCL | Libc.O_CLOEXEC));
             return false;
         } catch (LastErrorException e) {
-            if (e.getErrorCode() == EBUSY) {
+            if (e.getErrorCode() == Libc.EBUSY) {
                 return true;
             }
             throw new IOException("cannot open " + device + ": " + e.getMessage(), e);
@@ -209,16 +168,16 @@ public final class Native {
     public static long nextData(Path file, long from) throws IOException {
         int fd;
         try {
-            fd = C.open(file.toString(), O_CLOEXEC);
+            fd = Libc.open(file.toString(), Libc.O_CLOEXEC);
         } catch (LastErrorException e) {
             throw new IOException("cannot open " + file + ": " + e.getMessage(), e);
         }
         try {
-            return C.lseek(fd, from, SEEK_DATA);
+            return Libc.lseek(fd, from, Libc.SEEK_DATA);
         } catch (LastErrorException e) {
-            return e.getErrorCode() == ENXIO ? Long.MAX_VALUE : from;
+            return e.getErrorCode() == Libc.ENXIO ? Long.MAX_VALUE : from;
         } finally {
-            C.close(fd);
+            Libc.close(fd);
         }
     }
 
@@ -231,7 +190,7 @@ public final class Native {
     public static boolean startsDisks(boolean so) throws IOException {
         NativeLong none = new NativeLong(0);
         try {
-            C.prctl(PR_SET_IO_FLUSHER, new NativeLong(so ? 1 : 0), none, none, none);
+            Libc.prctl(PR_SET_IO_FLUSHER, new NativeLong(so ? 1 : 0), none, none, none);
             return true;
         } catch (LastErrorException e) {
             if (e.getErrorCode() == EPERM) {
@@ -249,7 +208,7 @@ public final class Native {
     public static MappedByteBuffer lock(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             MappedByteBuffer mapped = channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size());
-            C.mlock(com.sun.jna.Native.getDirectBufferPointer(mapped), new NativeLong(channel.size()));
+            Libc.mlock(com.sun.jna.Native.getDirectBufferPointer(mapped), new NativeLong(channel.size()));
             return mapped;
         } catch (LastErrorException e) {
             throw new IOException("mlock of " + file + ": " + e.getMessage(), e);
@@ -263,7 +222,7 @@ public final class Native {
         }
         ByteBuffer found = ByteBuffer.allocateDirect(STATVFS_BYTES).order(ByteOrder.nativeOrder());
         try {
-            C.statvfs(on.toString(), found);
+            Libc.statvfs(on.toString(), found);
         } catch (LastErrorException e) {
             throw new IOException("statvfs of " + on + ": " + e.getMessage(), e);
         }
@@ -307,7 +266,7 @@ public final class Native {
             return Optional.empty();
         } finally {
             if (socket >= 0) {
-                C.close(socket);
+                Libc.close(socket);
             }
         }
     }
@@ -321,7 +280,7 @@ public final class Native {
         }
         if (get(socket, TCP_USER_TIMEOUT, Integer.BYTES).getInt(0) != limit.toMillis()) {
             int beat = (int) Math.max(1, limit.toSeconds() / KEEPALIVE_PROBES);
-            set(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
+            set(socket, Libc.SOL_SOCKET, SO_KEEPALIVE, 1);
             set(socket, IPPROTO_TCP, TCP_KEEPIDLE, beat);
             set(socket, IPPROTO_TCP, TCP_KEEPINTVL, beat);
             set(socket, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES - 1);
@@ -354,10 +313,10 @@ public final class Native {
                 .toString();
         if (algorithm.startsWith("bbr")) {
             try {
-                C.setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, CUBIC, CUBIC.length);
+                Libc.setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, CUBIC, CUBIC.length);
             } catch (LastErrorException e) {
                 // Keep BBR if the kernel lacks CUBIC or does not allow this user to select it. The link still works.
-                if (e.getErrorCode() != ENOENT && e.getErrorCode() != EPERM) {
+                if (e.getErrorCode() != Libc.ENOENT && e.getErrorCode() != EPERM) {
                     throw e;
                 }
             }
@@ -380,17 +339,17 @@ public final class Native {
     }
 
     private static int syscall(int number, int a, int b, int c) {
-        return C.syscall(new NativeLong(number), new NativeLong(a), new NativeLong(b), new NativeLong(c))
+        return Libc.syscall(new NativeLong(number), new NativeLong(a), new NativeLong(b), new NativeLong(c))
                 .intValue();
     }
 
     private static ByteBuffer get(int socket, int name, int bytes) {
         ByteBuffer value = ByteBuffer.allocateDirect(bytes).order(ByteOrder.nativeOrder());
-        C.getsockopt(socket, IPPROTO_TCP, name, value, new IntByReference(bytes));
+        Libc.getsockopt(socket, IPPROTO_TCP, name, value, new IntByReference(bytes));
         return value;
     }
 
     private static void set(int socket, int level, int name, int value) {
-        C.setsockopt(socket, level, name, new IntByReference(value), Integer.BYTES);
+        Libc.setsockopt(socket, level, name, new IntByReference(value), Integer.BYTES);
     }
 }

@@ -9,41 +9,26 @@ import java.nio.file.Path;
 import java.time.Duration;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.libc.Libc;
 
 /** A shared fcntl lock. Unlike Java's own locks, it is not released when another thread closes the same file. */
 public final class ReadLock {
-    private static final int O_RDONLY_CLOEXEC = 0x80000;
     private static final int F_OFD_SETLK = 37;
     private static final int FLOCK_BYTES = 32;
     private static final int L_START = 8;
-    private static final int EAGAIN = 11;
-
-    private static final class C {
-        static {
-            com.sun.jna.Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(String path, int flags) throws LastErrorException;
-
-        static native int fcntl(int fd, int command, ByteBuffer lock) throws LastErrorException;
-
-        static native int close(int fd);
-    }
 
     private ReadLock() {}
 
     /** Reads the whole file while everything from {@code offset} on is locked. */
     public static byte[] read(Path file, long offset, Call call) throws IOException, HostException {
         try {
-            int fd = C.open(file.toString(), O_RDONLY_CLOEXEC);
+            int fd = Libc.open(file.toString(), Libc.O_RDONLY_CLOEXEC);
             try {
                 Poll.every(Duration.ofMillis(10))
                         .until(call, "waiting for a lock on " + file, () -> tryLock(fd, offset));
                 return Files.readAllBytes(Path.of("/proc/self/fd/" + fd));
             } finally {
-                C.close(fd);
+                Libc.close(fd);
             }
         } catch (LastErrorException e) {
             throw new IOException("cannot lock " + file + ": " + e.getMessage(), e);
@@ -54,10 +39,10 @@ public final class ReadLock {
         // A struct flock. Only l_start is set; the zeros elsewhere mean F_RDLCK, SEEK_SET and an unlimited length.
         ByteBuffer lock = ByteBuffer.allocateDirect(FLOCK_BYTES).order(ByteOrder.nativeOrder());
         try {
-            C.fcntl(fd, F_OFD_SETLK, lock.putLong(L_START, offset));
+            Libc.fcntl(fd, F_OFD_SETLK, lock.putLong(L_START, offset));
             return true;
         } catch (LastErrorException e) {
-            if (e.getErrorCode() != EAGAIN) {
+            if (e.getErrorCode() != Libc.EAGAIN) {
                 throw e;
             }
             return false;

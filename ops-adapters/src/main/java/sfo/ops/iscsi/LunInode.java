@@ -1,7 +1,6 @@
 package sfo.ops.iscsi;
 
 import com.sun.jna.LastErrorException;
-import com.sun.jna.Native;
 import com.sun.jna.NativeLong;
 import com.sun.jna.ptr.IntByReference;
 import java.io.IOException;
@@ -10,14 +9,12 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import sfo.ops.libc.Libc;
 
 /** An open LUN file or directory, for the system calls that the JDK lacks. Probes use it, so it starts no process. */
 final class LunInode implements AutoCloseable {
     private static final int O_WRONLY = 1;
-    private static final int O_NONBLOCK_CLOEXEC = 0x80800;
-    private static final int AT_EMPTY_PATH = 0x1000;
     private static final int STATX_SIZE_BLOCKS_BTIME = 0xE00;
-    private static final int STATX_BYTES = 256;
     private static final int STX_SIZE = 40;
     private static final int STX_BLOCKS = 48;
     private static final int STX_BTIME = 80;
@@ -27,24 +24,6 @@ final class LunInode implements AutoCloseable {
     private static final int FS_NOCOW_FL = 0x800000;
     /** FS_COMPR_FL and FS_NOCOMP_FL, which btrfs rejects together with {@link #FS_NOCOW_FL}. */
     private static final int COMPRESSION_FLAGS = 0x404;
-
-    private static final class C {
-        static {
-            Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(String path, int flags) throws LastErrorException;
-
-        static native int close(int fd);
-
-        static native int statx(int fd, String path, int flags, int mask, byte[] result) throws LastErrorException;
-
-        static native int fallocate(int fd, int mode, long offset, long length) throws LastErrorException;
-
-        static native int ioctl(int fd, NativeLong request, IntByReference flags) throws LastErrorException;
-    }
 
     /** @param holes the bytes that have no space on the volume */
     record Status(long bytes, long holes, Instant created) {}
@@ -58,7 +37,7 @@ final class LunInode implements AutoCloseable {
 
     private LunInode(Path path, int mode) throws IOException {
         this.path = path;
-        this.fd = checked("open", () -> C.open(path.toString(), mode | O_NONBLOCK_CLOEXEC));
+        this.fd = checked("open", () -> Libc.open(path.toString(), mode | Libc.O_NONBLOCK_CLOEXEC));
     }
 
     static LunInode reading(Path path) throws IOException {
@@ -77,8 +56,8 @@ final class LunInode implements AutoCloseable {
     }
 
     Status status() throws IOException {
-        ByteBuffer found = ByteBuffer.allocate(STATX_BYTES).order(ByteOrder.nativeOrder());
-        checked("inspect", () -> C.statx(fd, "", AT_EMPTY_PATH, STATX_SIZE_BLOCKS_BTIME, found.array()));
+        ByteBuffer found = ByteBuffer.allocate(Libc.STATX_BYTES).order(ByteOrder.nativeOrder());
+        checked("inspect", () -> Libc.statx(fd, "", Libc.AT_EMPTY_PATH, STATX_SIZE_BLOCKS_BTIME, found.array()));
         long bytes = found.getLong(STX_SIZE);
         return new Status(
                 bytes,
@@ -88,7 +67,7 @@ final class LunInode implements AutoCloseable {
 
     /** Allocates the holes in a range. Changes neither the data nor the size. */
     void allocate(long offset, long length) throws IOException {
-        checked("allocate", () -> C.fallocate(fd, FALLOC_FL_KEEP_SIZE, offset, length));
+        checked("allocate", () -> Libc.fallocate(fd, FALLOC_FL_KEEP_SIZE, offset, length));
     }
 
     /** For btrfs only. */
@@ -102,12 +81,12 @@ final class LunInode implements AutoCloseable {
      */
     void disableCopyOnWrite() throws IOException {
         IntByReference flags = new IntByReference((flags() & ~COMPRESSION_FLAGS) | FS_NOCOW_FL);
-        checked("set the attributes of", () -> C.ioctl(fd, FS_IOC_SETFLAGS, flags));
+        checked("set the attributes of", () -> Libc.ioctl(fd, FS_IOC_SETFLAGS, flags));
     }
 
     private int flags() throws IOException {
         IntByReference flags = new IntByReference();
-        checked("read the attributes of", () -> C.ioctl(fd, FS_IOC_GETFLAGS, flags));
+        checked("read the attributes of", () -> Libc.ioctl(fd, FS_IOC_GETFLAGS, flags));
         return flags.getValue();
     }
 
@@ -121,6 +100,6 @@ final class LunInode implements AutoCloseable {
 
     @Override
     public void close() {
-        C.close(fd);
+        Libc.close(fd);
     }
 }

@@ -19,7 +19,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.DaemonThreads;
 import sfo.ops.exec.ProcFs;
-import sfo.ops.network.packet.Libc;
+import sfo.ops.libc.Libc;
 
 /**
  * A network namespace: the agent's own, or a named one.

@@ -16,7 +16,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
-import sfo.ops.network.packet.Libc;
+import sfo.ops.libc.Libc;
 
 /** Checks the prerequisites of the network adapters. */
 final class Needs {

@@ -14,8 +14,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.libc.Libc;
 import sfo.ops.network.packet.Frames;
-import sfo.ops.network.packet.Libc;
 
 /** A packet or raw IP socket in a network namespace. One thread at a time sends or receives. */
 public final class RawSocket implements AutoCloseable {

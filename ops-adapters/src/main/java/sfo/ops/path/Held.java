@@ -15,31 +15,20 @@ import java.util.Deque;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Optional;
+import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 
 /**
  * A file or directory that was reached without following a client's symbolic link, and that no later rename or link can
  * replace. It keeps its file system busy until it is closed.
  */
 public final class Held implements AutoCloseable {
-    private static final int O_PATH_CLOEXEC = 0x280000;
     private static final int MAX_LINKS = 40;
     private static final Path SELF = Path.of("/proc/self");
     /** Nothing exists below this, so converting such a path to a URI reads no disk. */
     private static final Path NOWHERE = Path.of("/dev/null");
     /** False only for the embedded adapters, whose clients cannot create links. */
     private static final boolean HAS_DESCRIPTORS = hasDescriptors();
-
-    private static final class C {
-        static {
-            Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(byte[] path, int flags);
-
-        static native int close(int fd);
-    }
 
     /** A name in the path is a symbolic link that must not be followed, or was replaced while it was being opened. */
     public static final class Redirected extends FileSystemException {
@@ -107,7 +96,7 @@ public final class Held implements AutoCloseable {
             return new Held(-1, file);
         }
         Path descriptors = SELF.toRealPath().resolve("fd");
-        int descriptor = C.open(terminated(file.toAbsolutePath()), O_PATH_CLOEXEC);
+        int descriptor = RawLibc.open(terminated(file.toAbsolutePath()), Libc.O_PATH_CLOEXEC);
         if (descriptor < 0) {
             int error = Native.getLastError();
             throw Files.notExists(file)
@@ -212,7 +201,7 @@ public final class Held implements AutoCloseable {
     @Override
     public void close() {
         if (descriptor >= 0) {
-            C.close(descriptor);
+            RawLibc.close(descriptor);
         }
     }
 }

@@ -6,6 +6,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.ProcessStarts;
+import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 
 /**
  * A write lease; see fcntl(2). The kernel grants it only if nothing else has the file open or mapped, including the
@@ -14,29 +16,12 @@ import sfo.ops.exec.ProcessStarts;
  * @param path reaches the file even after it was renamed or deleted
  */
 record Lease(int descriptor, Path path) implements AutoCloseable {
-    private static final int O_NONBLOCK_CLOEXEC = 0x80800;
     private static final int F_SETSIG = 10;
     private static final int F_SETLEASE = 1024;
     private static final int F_GETLEASE = 1025;
     private static final int F_WRLCK = 1;
     private static final int F_UNLCK = 2;
     private static final int SIGURG = 23;
-    private static final int ENOENT = 2;
-    private static final int EAGAIN = 11;
-
-    private static final class C {
-        static {
-            com.sun.jna.Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(byte[] path, int flags);
-
-        static native int fcntl(int fd, int command, int argument);
-
-        static native int close(int fd);
-    }
 
     /** Empty if the regular file is open elsewhere. */
     static Optional<Lease> on(Path file) throws IOException {
@@ -52,18 +37,18 @@ record Lease(int descriptor, Path path) implements AutoCloseable {
     }
 
     private static Optional<Lease> attempt(Path file) throws IOException {
-        int descriptor = C.open(Tree.terminated(file), O_NONBLOCK_CLOEXEC);
+        int descriptor = RawLibc.open(Tree.terminated(file), Libc.O_NONBLOCK_CLOEXEC);
         if (descriptor >= 0 && take(descriptor)) {
             return Optional.of(new Lease(descriptor, Path.of("/proc/self/fd/" + descriptor)));
         }
         int error = com.sun.jna.Native.getLastError();
         if (descriptor >= 0) {
-            C.close(descriptor);
+            RawLibc.close(descriptor);
         }
-        if (error == EAGAIN) {
+        if (error == Libc.EAGAIN) {
             return Optional.empty();
         }
-        throw error == ENOENT
+        throw error == Libc.ENOENT
                 ? new NoSuchFileException(file.toString())
                 : new IOException("cannot find out whether " + file + " is open: errno " + error
                         + "; expected a file system with leases, and the sysctl fs.leases-enable=1");
@@ -72,20 +57,20 @@ record Lease(int descriptor, Path path) implements AutoCloseable {
     /** Whether the descriptor is the only one of its file. If so, it has the lease until it is closed. */
     static boolean take(int descriptor) {
         // The default notification, SIGIO, would end this process. SIGURG is ignored.
-        return C.fcntl(descriptor, F_SETSIG, SIGURG) == 0 && C.fcntl(descriptor, F_SETLEASE, F_WRLCK) == 0;
+        return RawLibc.fcntl(descriptor, F_SETSIG, SIGURG) == 0 && RawLibc.fcntl(descriptor, F_SETLEASE, F_WRLCK) == 0;
     }
 
     /** False once something has tried to open the file. */
     boolean isIntact() {
-        return descriptor < 0 || C.fcntl(descriptor, F_GETLEASE, 0) == F_WRLCK;
+        return descriptor < 0 || RawLibc.fcntl(descriptor, F_GETLEASE, 0) == F_WRLCK;
     }
 
     @Override
     public void close() {
         if (descriptor >= 0) {
             // Closing is not enough while a command that is being started has a copy of the descriptor.
-            C.fcntl(descriptor, F_SETLEASE, F_UNLCK);
-            C.close(descriptor);
+            RawLibc.fcntl(descriptor, F_SETLEASE, F_UNLCK);
+            RawLibc.close(descriptor);
         }
     }
 }

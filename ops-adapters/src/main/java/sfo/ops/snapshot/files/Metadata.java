@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import sfo.ops.exec.Native;
+import sfo.ops.libc.Libc;
 
 /**
  * Everything about a file except its content. In the strings, each character represents one byte.
@@ -30,11 +31,8 @@ public record Metadata(
     private static final int DIRECTORY = 0x4000;
     private static final int REGULAR = 0x8000;
     private static final int SYMBOLIC_LINK = 0xa000;
-    private static final int AT_FDCWD = -100;
     private static final int AT_SYMLINK_NOFOLLOW = 0x100;
-    private static final int O_PATH_CLOEXEC = 0x280000;
     private static final long UTIME_OMIT = (1L << 30) - 2;
-    private static final int ENOENT = 2;
     private static final int ENODATA = 61;
     private static final int EOPNOTSUPP = 95;
 
@@ -120,7 +118,7 @@ public record Metadata(
         if (!Native.isAvailable()) {
             return Optional.of(Files.newInputStream(file));
         }
-        int descriptor = checked(C.open(Tree.terminated(file), O_PATH_CLOEXEC), file);
+        int descriptor = checked(C.open(Tree.terminated(file), Libc.O_PATH_CLOEXEC), file);
         try {
             Path same = Path.of("/proc/self/fd/" + descriptor);
             return Files.isRegularFile(same) ? Optional.of(Files.newInputStream(same)) : Optional.empty();
@@ -163,7 +161,7 @@ public record Metadata(
             checked(C.lsetxattr(path, terminated(attribute.getKey()), value, value.length, 0), file);
         }
         long[] times = {0, UTIME_OMIT, modified.getEpochSecond(), modified.getNano()};
-        checked(C.utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW), file);
+        checked(C.utimensat(Libc.AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW), file);
     }
 
     private static String text(byte[] bytes, int length) {
@@ -179,6 +177,8 @@ public record Metadata(
             return (int) result;
         }
         int error = com.sun.jna.Native.getLastError();
-        throw error == ENOENT ? new NoSuchFileException(file.toString()) : new IOException(file + ": errno " + error);
+        throw error == Libc.ENOENT
+                ? new NoSuchFileException(file.toString())
+                : new IOException(file + ": errno " + error);
     }
 }

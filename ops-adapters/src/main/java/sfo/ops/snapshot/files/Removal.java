@@ -27,6 +27,8 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
+import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 import sfo.ops.volume.fs.FileId;
 
 /**
@@ -35,20 +37,9 @@ import sfo.ops.volume.fs.FileId;
  * {@link HoldingArea} until {@link #putBack}.
  */
 public final class Removal implements AutoCloseable {
-    private static final int AT_FDCWD = -100;
     private static final int RENAME_EXCHANGE = 2;
     /** Longer than NFS-Ganesha keeps an idle file open. */
     private static final Duration LONGEST_RESCUE = Duration.ofSeconds(30);
-
-    private static final class C {
-        static {
-            com.sun.jna.Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int renameat2(int fromDirectory, byte[] from, int toDirectory, byte[] to, int flags);
-    }
 
     /** A regular file at one moment. The change time ignores what this removal has done to the file. */
     public record Version(Object key, long size, Metadata metadata, Instant changed) {
@@ -167,7 +158,8 @@ public final class Removal implements AutoCloseable {
         Path file = Files.move(replacement, area.placeFor(path), StandardCopyOption.ATOMIC_MOVE);
         byte[] inUse = Tree.terminated(live.at(path));
         if (Native.isAvailable()
-                && C.renameat2(AT_FDCWD, Tree.terminated(file), AT_FDCWD, inUse, RENAME_EXCHANGE) == 0) {
+                && RawLibc.renameat2(Libc.AT_FDCWD, Tree.terminated(file), Libc.AT_FDCWD, inUse, RENAME_EXCHANGE)
+                        == 0) {
             return Optional.of(file);
         }
         Files.move(file, replacement, StandardCopyOption.ATOMIC_MOVE);

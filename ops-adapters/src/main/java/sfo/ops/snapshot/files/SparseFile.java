@@ -16,52 +16,30 @@ import java.util.Set;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Native;
+import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 
 /** An open file, with the Linux calls for holes and clones. Where those are not supported, the whole file counts as data. */
 public final class SparseFile implements AutoCloseable {
     private static final int O_RDWR = 2;
-    private static final int O_NONBLOCK_CLOEXEC = 0x80800;
-    private static final int SEEK_DATA = 3;
     private static final int SEEK_HOLE = 4;
-    private static final int ENXIO = 6;
     private static final int PUNCH_HOLE_KEEP_SIZE = 3;
     private static final long FICLONE = 0x40049409L;
-    private static final int AT_EMPTY_PATH = 0x1000;
     private static final int AT_STATX_FORCE_SYNC = 0x2000;
     private static final int STATX_BLOCKS = 0x400;
-    private static final int STATX_BYTES = 256;
     private static final int STX_BLOCKS_OFFSET = 48;
     private static final int BLOCK = 4096;
     private static final int CHUNK = 128 << 10;
     private static final byte[] ZEROS = new byte[CHUNK];
-
-    private static final class C {
-        static {
-            com.sun.jna.Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(byte[] path, int flags);
-
-        static native int close(int fd);
-
-        static native long lseek(int fd, long offset, int whence);
-
-        static native int fallocate(int fd, int mode, long offset, long length);
-
-        static native int ioctl(int fd, NativeLong request, int argument);
-
-        static native int statx(int fd, String path, int flags, int mask, byte[] result);
-    }
 
     private final FileChannel channel;
     private final int descriptor;
 
     private SparseFile(Path file, FileChannel channel, int flags) {
         this.channel = channel;
-        this.descriptor =
-                Native.isAvailable() ? C.open(Tree.terminated(file.toAbsolutePath()), flags | O_NONBLOCK_CLOEXEC) : -1;
+        this.descriptor = Native.isAvailable()
+                ? RawLibc.open(Tree.terminated(file.toAbsolutePath()), flags | Libc.O_NONBLOCK_CLOEXEC)
+                : -1;
     }
 
     public static SparseFile reading(Path file) throws IOException {
@@ -89,7 +67,7 @@ public final class SparseFile implements AutoCloseable {
         try (SparseFile file = writing(lun)) {
             if (file.descriptor >= 0
                     && lun.toFile().getUsableSpace() > file.size() - file.dataBytes() + CHUNK
-                    && C.fallocate(file.descriptor, 0, 0, file.size()) != 0) {
+                    && RawLibc.fallocate(file.descriptor, 0, 0, file.size()) != 0) {
                 LoggerFactory.getLogger(SparseFile.class)
                         .info("{} stays sparse: errno {}", lun, com.sun.jna.Native.getLastError());
             }
@@ -106,21 +84,22 @@ public final class SparseFile implements AutoCloseable {
         if (descriptor < 0) {
             return offset;
         }
-        long found = C.lseek(descriptor, offset, SEEK_DATA);
-        return found < 0 && com.sun.jna.Native.getLastError() == ENXIO ? Long.MAX_VALUE : Math.max(found, offset);
+        long found = RawLibc.lseek(descriptor, offset, Libc.SEEK_DATA);
+        return found < 0 && com.sun.jna.Native.getLastError() == Libc.ENXIO ? Long.MAX_VALUE : Math.max(found, offset);
     }
 
     /** The space that a sparse copy needs. */
     long dataBytes() throws IOException {
         long size = size();
-        ByteBuffer status = ByteBuffer.allocate(STATX_BYTES).order(ByteOrder.nativeOrder());
+        ByteBuffer status = ByteBuffer.allocate(Libc.STATX_BYTES).order(ByteOrder.nativeOrder());
         if (descriptor < 0
-                || C.statx(descriptor, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_BLOCKS, status.array()) != 0) {
+                || RawLibc.statx(descriptor, "", Libc.AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_BLOCKS, status.array())
+                        != 0) {
             return size;
         }
         long bytes = 0;
         for (long at = nextData(0); at < size; ) {
-            long hole = C.lseek(descriptor, at, SEEK_HOLE);
+            long hole = RawLibc.lseek(descriptor, at, SEEK_HOLE);
             long end = hole > at ? hole : size;
             bytes += end - at;
             at = nextData(end);
@@ -154,7 +133,7 @@ public final class SparseFile implements AutoCloseable {
 
     /** Shares the source's blocks. Returns false if the file system cannot. */
     boolean cloneFrom(SparseFile source) {
-        return descriptor >= 0 && C.ioctl(descriptor, new NativeLong(FICLONE), source.descriptor) == 0;
+        return descriptor >= 0 && RawLibc.ioctl(descriptor, new NativeLong(FICLONE), source.descriptor) == 0;
     }
 
     /** Makes a range equal to the source's, and writes only the blocks that differ. */
@@ -193,13 +172,13 @@ public final class SparseFile implements AutoCloseable {
     }
 
     private boolean punch(long offset, long length) {
-        return descriptor >= 0 && C.fallocate(descriptor, PUNCH_HOLE_KEEP_SIZE, offset, length) == 0;
+        return descriptor >= 0 && RawLibc.fallocate(descriptor, PUNCH_HOLE_KEEP_SIZE, offset, length) == 0;
     }
 
     @Override
     public void close() throws IOException {
         if (descriptor >= 0) {
-            C.close(descriptor);
+            RawLibc.close(descriptor);
         }
         channel.close();
     }

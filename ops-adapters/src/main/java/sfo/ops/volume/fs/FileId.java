@@ -1,6 +1,5 @@
 package sfo.ops.volume.fs;
 
-import com.sun.jna.Native;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -10,6 +9,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Optional;
+import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 
 /**
  * Identifies a file within its file system, whatever its name. Unlike an open descriptor, the ID does not keep the file
@@ -19,34 +20,14 @@ import java.util.Optional;
  *     the file system does not support handles
  */
 public record FileId(long inode, String handle) {
-    private static final int AT_FDCWD = -100;
     private static final int AT_SYMLINK_FOLLOW = 0x400;
-    private static final int O_CLOEXEC = 0x80000;
     private static final int HEADER_BYTES = 8;
     private static final int MAX_HANDLE_BYTES = 128;
-
-    private static final class C {
-        static {
-            Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int name_to_handle_at(int directory, String path, byte[] handle, int[] mount, int flags);
-
-        static native int open_by_handle_at(int mount, byte[] handle, int flags);
-
-        static native int open(String path, int flags);
-
-        static native int linkat(int fromDirectory, String from, int toDirectory, String to, int flags);
-
-        static native int close(int descriptor);
-    }
 
     /** A file that this process has open for reading. */
     public record Open(int descriptor) implements AutoCloseable {
         public static Optional<Open> of(Path file) {
-            return ifValid(C.open(file.toString(), O_CLOEXEC));
+            return ifValid(RawLibc.open(file.toString(), Libc.O_CLOEXEC));
         }
 
         private static Optional<Open> ifValid(int descriptor) {
@@ -60,12 +41,13 @@ public record FileId(long inode, String handle) {
 
         /** Creates a hard link to the file. Returns false on failure, for example if the file has no links left. */
         public boolean link(Path name) throws IOException {
-            return C.linkat(AT_FDCWD, path().toString(), AT_FDCWD, name.toString(), AT_SYMLINK_FOLLOW) == 0;
+            return RawLibc.linkat(Libc.AT_FDCWD, path().toString(), Libc.AT_FDCWD, name.toString(), AT_SYMLINK_FOLLOW)
+                    == 0;
         }
 
         @Override
         public void close() {
-            C.close(descriptor);
+            RawLibc.close(descriptor);
         }
     }
 
@@ -74,7 +56,8 @@ public record FileId(long inode, String handle) {
         ByteBuffer handle = ByteBuffer.allocate(HEADER_BYTES + MAX_HANDLE_BYTES).order(ByteOrder.nativeOrder());
         handle.putInt(0, MAX_HANDLE_BYTES);
         boolean known =
-                C.name_to_handle_at(AT_FDCWD, file.toString(), handle.array(), new int[1], AT_SYMLINK_FOLLOW) == 0;
+                RawLibc.name_to_handle_at(Libc.AT_FDCWD, file.toString(), handle.array(), new int[1], AT_SYMLINK_FOLLOW)
+                        == 0;
         try {
             return Optional.of(new FileId(
                     (long) Files.getAttribute(file, "unix:ino"),
@@ -101,8 +84,8 @@ public record FileId(long inode, String handle) {
                 ? Optional.empty()
                 : Open.of(directory).flatMap(mount -> {
                     try (mount) {
-                        return Open.ifValid(C.open_by_handle_at(
-                                mount.descriptor(), HexFormat.of().parseHex(handle), O_CLOEXEC));
+                        return Open.ifValid(RawLibc.open_by_handle_at(
+                                mount.descriptor(), HexFormat.of().parseHex(handle), Libc.O_CLOEXEC));
                     }
                 });
     }

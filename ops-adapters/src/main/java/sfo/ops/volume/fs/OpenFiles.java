@@ -12,28 +12,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.exec.ProcFs;
+import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 
 /**
  * Tells whether a process uses any of the given mounts. It compares mount IDs, because the same path can name another
  * file system in another process. It never calls stat, which fails or hangs on a broken file system.
  */
 final class OpenFiles {
-    private static final int O_PATH_CLOEXEC = 0x280000;
     private static final Pattern MOUNT_ID = Pattern.compile("mnt_id:\\s*(\\d+)");
     private static final Pattern MAPPING =
             Pattern.compile("(?m)^0*(\\p{XDigit}+)-0*(\\p{XDigit}+) \\S+ \\S+ (\\p{XDigit}+):(\\p{XDigit}+) ");
-
-    private static final class C {
-        static {
-            com.sun.jna.Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(String path, int flags);
-
-        static native int close(int fd);
-    }
 
     private final List<MountTree.Entry> mounts;
     private final Set<String> devices;
@@ -75,14 +64,14 @@ final class OpenFiles {
     }
 
     private boolean leadsToMount(Path process, Path link) {
-        int fd = C.open(link.toString(), O_PATH_CLOEXEC);
+        int fd = RawLibc.open(link.toString(), Libc.O_PATH_CLOEXEC);
         if (fd < 0) {
             return false; // The process has exited, or is a kernel thread.
         }
         try {
             return namesMount(process, Path.of("/proc/self/fdinfo/" + fd));
         } finally {
-            C.close(fd);
+            RawLibc.close(fd);
         }
     }
 

@@ -1,7 +1,6 @@
 package sfo.ops.volume.nbd;
 
 import com.sun.jna.LastErrorException;
-import com.sun.jna.Native;
 import com.sun.jna.NativeLong;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,6 +8,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import sfo.ops.libc.Libc;
 
 /**
  * A socket with a known file descriptor, which the kernel needs in order to take over the connection. JDK sockets do
@@ -16,36 +16,11 @@ import java.time.Duration;
  */
 public final class KernelSocket implements AutoCloseable {
     private static final int AF_UNIX = 1;
-    private static final int AF_NETLINK = 16;
     private static final int NETLINK_NETFILTER = 12;
     private static final int NETLINK_GENERIC = 16;
     private static final int SOCK_STREAM = 1;
-    private static final int SOCK_RAW = 3;
-    private static final int SOCK_CLOEXEC = 0x80000;
-    private static final int SOL_SOCKET = 1;
     private static final int SO_RCVTIMEO = 20;
     private static final int MSG_WAITALL = 0x100;
-
-    /** The part of libc that is called. */
-    private static final class C {
-        static {
-            Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int socket(int domain, int type, int protocol) throws LastErrorException;
-
-        static native int connect(int fd, byte[] address, int length) throws LastErrorException;
-
-        static native NativeLong send(int fd, byte[] data, NativeLong length, int flags) throws LastErrorException;
-
-        static native NativeLong recv(int fd, byte[] buffer, NativeLong length, int flags) throws LastErrorException;
-
-        static native int setsockopt(int fd, int level, int name, byte[] value, int length) throws LastErrorException;
-
-        static native int close(int fd);
-    }
 
     final int fd;
 
@@ -55,11 +30,11 @@ public final class KernelSocket implements AutoCloseable {
 
     /** Opens a generic netlink socket. */
     static KernelSocket netlink() throws IOException {
-        return new KernelSocket(opened(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC));
+        return new KernelSocket(opened(Libc.AF_NETLINK, Libc.SOCK_RAW, NETLINK_GENERIC));
     }
 
     public static KernelSocket netfilter() throws IOException {
-        return new KernelSocket(opened(AF_NETLINK, SOCK_RAW, NETLINK_NETFILTER));
+        return new KernelSocket(opened(Libc.AF_NETLINK, Libc.SOCK_RAW, NETLINK_NETFILTER));
     }
 
     /** @throws IOException if nothing listens on the socket */
@@ -69,7 +44,7 @@ public final class KernelSocket implements AutoCloseable {
         address.putShort((short) AF_UNIX).put(name);
         KernelSocket socket = new KernelSocket(opened(AF_UNIX, SOCK_STREAM, 0));
         try {
-            C.connect(socket.fd, address.array(), address.capacity());
+            Libc.connect(socket.fd, address.array(), address.capacity());
             return socket;
         } catch (LastErrorException e) {
             socket.close();
@@ -79,7 +54,7 @@ public final class KernelSocket implements AutoCloseable {
 
     private static int opened(int domain, int type, int protocol) throws IOException {
         try {
-            return C.socket(domain, type | SOCK_CLOEXEC, protocol);
+            return Libc.socket(domain, type | Libc.SOCK_CLOEXEC, protocol);
         } catch (LastErrorException e) {
             throw new IOException("cannot open a socket: " + e.getMessage(), e);
         }
@@ -90,7 +65,7 @@ public final class KernelSocket implements AutoCloseable {
         ByteBuffer time = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.nativeOrder());
         time.putLong(limit.toSeconds()).putLong(limit.toNanosPart() / 1000);
         try {
-            C.setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, time.array(), time.capacity());
+            Libc.setsockopt(fd, Libc.SOL_SOCKET, SO_RCVTIMEO, time.array(), time.capacity());
         } catch (LastErrorException e) {
             throw new IOException("cannot set the socket timeout: " + e.getMessage(), e);
         }
@@ -98,7 +73,7 @@ public final class KernelSocket implements AutoCloseable {
 
     public void send(byte[] message) throws IOException {
         try {
-            C.send(fd, message, new NativeLong(message.length), 0);
+            Libc.send(fd, message, new NativeLong(message.length), 0);
         } catch (LastErrorException e) {
             throw new IOException("cannot send: " + e.getMessage(), e);
         }
@@ -126,7 +101,7 @@ public final class KernelSocket implements AutoCloseable {
     private ByteBuffer received(int most, int flags) throws IOException {
         byte[] buffer = new byte[most];
         try {
-            int length = C.recv(fd, buffer, new NativeLong(most), flags).intValue();
+            int length = Libc.recv(fd, buffer, new NativeLong(most), flags).intValue();
             return ByteBuffer.wrap(buffer, 0, length);
         } catch (LastErrorException e) {
             throw new IOException("no response: " + e.getMessage(), e);
@@ -135,6 +110,6 @@ public final class KernelSocket implements AutoCloseable {
 
     @Override
     public void close() {
-        C.close(fd);
+        Libc.close(fd);
     }
 }

@@ -6,29 +6,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.Optional;
+import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 
 /** A file that is open for ioctl(2). Close it soon, because it keeps its file system from being unmounted. */
 record Descriptor(int fd) implements AutoCloseable {
     static final int O_PATH = 0x200000;
-    private static final int O_NONBLOCK = 0x800;
-    private static final int O_CLOEXEC = 0x80000;
-
-    private static final class C {
-        static {
-            Native.register(C.class, "c");
-        }
-
-        private C() {}
-
-        static native int open(String path, int flags);
-
-        static native int ioctl(int fd, NativeLong request, ByteBuffer argument);
-
-        static native int close(int fd);
-    }
 
     static Optional<Descriptor> open(Path path, int flags) {
-        int fd = C.open(path.toString(), flags | O_NONBLOCK | O_CLOEXEC);
+        int fd = RawLibc.open(path.toString(), flags | Libc.O_NONBLOCK | Libc.O_CLOEXEC);
         return fd < 0 ? Optional.empty() : Optional.of(new Descriptor(fd));
     }
 
@@ -38,7 +24,7 @@ record Descriptor(int fd) implements AutoCloseable {
 
     /** Returns the errno, or 0. */
     int ioctl(long request, ByteBuffer argument) {
-        return C.ioctl(fd, new NativeLong(request), argument) < 0 ? Native.getLastError() : 0;
+        return RawLibc.ioctl(fd, new NativeLong(request), argument) < 0 ? Native.getLastError() : 0;
     }
 
     Path path() {
@@ -47,6 +33,6 @@ record Descriptor(int fd) implements AutoCloseable {
 
     @Override
     public void close() {
-        C.close(fd);
+        RawLibc.close(fd);
     }
 }

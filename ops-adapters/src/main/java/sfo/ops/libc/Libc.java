@@ -1,11 +1,13 @@
-package sfo.ops.network.packet;
+package sfo.ops.libc;
 
 import com.sun.jna.LastErrorException;
 import com.sun.jna.Native;
 import com.sun.jna.NativeLong;
 import com.sun.jna.Pointer;
+import com.sun.jna.ptr.IntByReference;
+import java.nio.ByteBuffer;
 
-/** Direct bindings to the system calls that the JDK lacks. A failed call throws with its errno. */
+/** Direct bindings to the system calls that the JDK lacks. A failed call throws with its errno; see also {@link RawLibc}. */
 public final class Libc {
     public static final int AF_INET = 2;
     public static final int AF_INET6 = 10;
@@ -31,6 +33,17 @@ public final class Libc {
     public static final int EINTR = 4;
     public static final int ENODEV = 19;
     public static final int ENOBUFS = 105;
+    public static final int O_NONBLOCK = 0x800;
+    public static final int O_CLOEXEC = 0x80000;
+    public static final int EBUSY = 16;
+    public static final int ENOENT = 2;
+    public static final int ENXIO = 6;
+    public static final int SEEK_DATA = 3;
+    public static final int O_NONBLOCK_CLOEXEC = 0x80800;
+    public static final int AT_EMPTY_PATH = 0x1000;
+    public static final int STATX_BYTES = 256;
+    public static final int O_PATH_CLOEXEC = 0x280000;
+    public static final int AT_FDCWD = -100;
 
     static {
         Native.register(Libc.class, "c");
@@ -59,11 +72,46 @@ public final class Libc {
 
     public static native int open(String path, int flags) throws LastErrorException;
 
-    public static native int close(int fd) throws LastErrorException;
+    /** Does not throw, because the descriptor is gone even after an error. */
+    public static native int close(int fd);
 
     public static native int setns(int fd, int kind) throws LastErrorException;
 
     public static native int if_nametoindex(String name) throws LastErrorException;
+
+    public static native int memfd_create(String name, int flags) throws LastErrorException;
+
+    public static native long lseek(int fd, long offset, int whence) throws LastErrorException;
+
+    public static native int ioctl(int fd, NativeLong request, ByteBuffer argument) throws LastErrorException;
+
+    public static native NativeLong syscall(NativeLong number, NativeLong a, NativeLong b, NativeLong c)
+            throws LastErrorException;
+
+    public static native int setsockopt(int fd, int level, int name, IntByReference value, int length)
+            throws LastErrorException;
+
+    public static native int getsockopt(int fd, int level, int name, ByteBuffer value, IntByReference length)
+            throws LastErrorException;
+
+    public static native int shutdown(int fd, int how) throws LastErrorException;
+
+    public static native int statvfs(String path, ByteBuffer found) throws LastErrorException;
+
+    public static native int prctl(int option, NativeLong a, NativeLong b, NativeLong c, NativeLong d)
+            throws LastErrorException;
+
+    public static native int mlock(Pointer address, NativeLong bytes) throws LastErrorException;
+
+    public static native int fcntl(int fd, int command, ByteBuffer lock) throws LastErrorException;
+
+    public static native int statx(int fd, String path, int flags, int mask, byte[] result) throws LastErrorException;
+
+    public static native int fallocate(int fd, int mode, long offset, long length) throws LastErrorException;
+
+    public static native int ioctl(int fd, NativeLong request, IntByReference flags) throws LastErrorException;
+
+    public static native int connect(int fd, byte[] address, int length) throws LastErrorException;
 
     /** A message for each errno that the agent expects. */
     public static String words(LastErrorException e) {
