@@ -76,11 +76,8 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
     private final Map<String, DrillRun> running = new ConcurrentHashMap<>();
     private final Map<String, Long> promoted = new HashMap<>();
     private final Map<String, Drill> results = new ConcurrentHashMap<>();
-    private final ScheduledThreadPoolExecutor watcher = new ScheduledThreadPoolExecutor(0, work -> {
-        Thread thread = new Thread(work, "drill-watch");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledThreadPoolExecutor watcher = new ScheduledThreadPoolExecutor(
+            0, Thread.ofPlatform().daemon().name("drill-watch").factory());
 
     public ReplicaDrills(Parts parts) {
         this.parts = parts;

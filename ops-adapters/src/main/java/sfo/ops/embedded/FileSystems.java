@@ -137,7 +137,7 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
 
     /** The file system check. An embedded volume is a directory, which passes if it exists. */
     Adapter<Resource.CheckedFileSystem> check() {
-        return new Simple<>(Resource.CheckedFileSystem.class, host) {
+        return new Check<>(Resource.CheckedFileSystem.class, host) {
             @Override
             Facts look(Resource.CheckedFileSystem r) {
                 return Files.isDirectory(
@@ -147,20 +147,9 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
             }
 
             @Override
-            public boolean holds(Resource.CheckedFileSystem r, Facts facts) {
-                return facts.isNothing();
+            String failure(Resource.CheckedFileSystem r, Facts fault) {
+                return "the directory of volume " + r.volume().name() + " is missing";
             }
-
-            @Override
-            void make(Resource.CheckedFileSystem r) throws IOException {
-                if (!holds(r, look(r))) {
-                    throw new IOException(
-                            "the directory of volume " + r.volume().name() + " is missing");
-                }
-            }
-
-            @Override
-            void putBack(Resource.CheckedFileSystem r, Facts before) {}
         };
     }
 }

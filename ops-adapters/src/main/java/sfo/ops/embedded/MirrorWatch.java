@@ -51,11 +51,10 @@ final class MirrorWatch implements AutoCloseable {
         if (timer.isPresent() || closed) {
             return;
         }
-        ScheduledExecutorService every = Executors.newSingleThreadScheduledExecutor(work -> {
-            Thread thread = new Thread(work, "embedded-mirrors-" + host.appliance());
-            thread.setDaemon(true);
-            return thread;
-        });
+        ScheduledExecutorService every = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform()
+                .daemon()
+                .name("embedded-mirrors-" + host.appliance())
+                .factory());
         timer = Optional.of(every);
         var _ = every.scheduleWithFixedDelay(
                 () -> {

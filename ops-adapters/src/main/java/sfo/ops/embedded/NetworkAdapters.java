@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Function;
 import sfo.ops.api.Adapter;
 import sfo.ops.faults.Faults;
 import sfo.protocol.json.Json;
@@ -54,8 +55,10 @@ final class NetworkAdapters {
                 faults.around(closed()),
                 faults.around(Leases.adapter(host)),
                 faults.around(free()),
-                faults.around(raised()),
-                faults.around(open()));
+                faults.around(new Opening<>(
+                        Resource.RaisedInterface.class, Resource.RaisedInterface::definition, State.RAISED)),
+                faults.around(
+                        new Opening<>(Resource.OpenInterface.class, Resource.OpenInterface::definition, State.OPEN)));
     }
 
     static Path groupHost(World world, String appliance, String group) {
@@ -258,31 +261,31 @@ final class NetworkAdapters {
         };
     }
 
-    /** The base for raising and opening an interface. Reverting restores its previous state, or closes it. */
-    private abstract class Opening<R extends Resource> extends Simple<R> {
+    /** Raises or opens an interface. Reverting restores its previous state, or closes it. */
+    private final class Opening<R extends Resource> extends Simple<R> {
+        private final Function<R, FailoverInterface> definitions;
         private final State to;
 
-        Opening(Class<R> kind, State to) {
+        Opening(Class<R> kind, Function<R, FailoverInterface> definitions, State to) {
             super(kind, host);
+            this.definitions = definitions;
             this.to = to;
         }
 
-        abstract FailoverInterface definition(R resource);
-
         @Override
         Facts look(R r) throws IOException {
-            return facts(read(r.group(), definition(r).slot()));
+            return facts(read(r.group(), definitions.apply(r).slot()));
         }
 
         @Override
         public boolean holds(R r, Facts facts) {
-            return matches(definition(r), facts, to);
+            return matches(definitions.apply(r), facts, to);
         }
 
         @Override
         void make(R r) throws IOException {
             needGroupHost(r.group());
-            FailoverInterface definition = definition(r);
+            FailoverInterface definition = definitions.apply(r);
             String slot = definition.slot();
             Optional<Interface> there = read(r.group(), slot);
             if (there.isEmpty()) {
@@ -304,7 +307,7 @@ final class NetworkAdapters {
 
         @Override
         void putBack(R r, Facts before) throws IOException {
-            String slot = definition(r).slot();
+            String slot = definitions.apply(r).slot();
             if (before.isNothing()) {
                 Optional<Interface> there = read(r.group(), slot);
                 if (there.isPresent()) {
@@ -314,23 +317,5 @@ final class NetworkAdapters {
                 NetworkAdapters.this.putBack(r.group(), slot, before);
             }
         }
-    }
-
-    private Adapter<Resource.RaisedInterface> raised() {
-        return new Opening<>(Resource.RaisedInterface.class, State.RAISED) {
-            @Override
-            FailoverInterface definition(Resource.RaisedInterface r) {
-                return r.definition();
-            }
-        };
-    }
-
-    private Adapter<Resource.OpenInterface> open() {
-        return new Opening<>(Resource.OpenInterface.class, State.OPEN) {
-            @Override
-            FailoverInterface definition(Resource.OpenInterface r) {
-                return r.definition();
-            }
-        };
     }
 }

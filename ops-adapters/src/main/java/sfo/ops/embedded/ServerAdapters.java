@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import sfo.ops.api.Adapter;
 import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.faults.Faults;
@@ -45,7 +46,12 @@ final class ServerAdapters {
 
     List<Adapter<? extends Resource>> all() {
         Faults faults = host.faults();
-        return List.of(faults.around(smb()), faults.around(nfs()), faults.around(answering()));
+        return List.of(
+                faults.around(server(
+                        Resource.SmbServer.class, Protocol.SMB, r -> new Server(r.shares(), r.mounts(), r.state()))),
+                faults.around(server(
+                        Resource.NfsServer.class, Protocol.NFS, r -> new Server(r.shares(), r.mounts(), r.state()))),
+                faults.around(answering()));
     }
 
     private static Path file(World world, String appliance, String group, Protocol protocol) {
@@ -80,12 +86,6 @@ final class ServerAdapters {
         return Volumes.inside(host.volumes().data(served.volume()), served.folder());
     }
 
-    private Facts look(String group, Protocol protocol) throws IOException {
-        return Disk.read(file(host.world(), host.appliance(), group, protocol), Server.class)
-                .map(server -> Facts.of("server", Json.text(server)))
-                .orElse(Facts.NOTHING);
-    }
-
     private void serve(String group, Protocol protocol, Server server) throws IOException {
         if (!Files.isDirectory(NetworkAdapters.groupHost(host.world(), host.appliance(), group))) {
             throw new IOException("the network namespace of group " + group + " does not exist on " + host.appliance());
@@ -111,65 +111,39 @@ final class ServerAdapters {
         }
     }
 
-    private void putBack(String group, Protocol protocol, Facts before) throws IOException {
-        if (before.isNothing()) {
-            Files.deleteIfExists(file(host.world(), host.appliance(), group, protocol));
-        } else {
-            serve(group, protocol, Json.read(before.get("server"), Server.class));
-        }
-    }
-
-    private Adapter<Resource.SmbServer> smb() {
-        return new Simple<>(Resource.SmbServer.class, host) {
+    private <R extends Resource> Adapter<R> server(Class<R> kind, Protocol protocol, Function<R, Server> wanted) {
+        return new Simple<>(kind, host) {
             @Override
-            Facts look(Resource.SmbServer r) throws IOException {
-                return ServerAdapters.this.look(r.group(), Protocol.SMB);
+            Facts look(R r) throws IOException {
+                return Disk.read(file(host.world(), host.appliance(), r.group(), protocol), Server.class)
+                        .map(server -> Facts.of("server", Json.text(server)))
+                        .orElse(Facts.NOTHING);
             }
 
             @Override
-            public boolean holds(Resource.SmbServer r, Facts facts) {
-                return facts.get("server").equals(Json.text(new Server(r.shares(), r.mounts(), r.state())));
+            public boolean holds(R r, Facts facts) {
+                return facts.get("server").equals(Json.text(wanted.apply(r)));
             }
 
             @Override
-            void make(Resource.SmbServer r) throws IOException {
-                serve(r.group(), Protocol.SMB, new Server(r.shares(), r.mounts(), r.state()));
+            void make(R r) throws IOException {
+                serve(r.group(), protocol, wanted.apply(r));
             }
 
             @Override
-            void putBack(Resource.SmbServer r, Facts before) throws IOException {
-                ServerAdapters.this.putBack(r.group(), Protocol.SMB, before);
-            }
-        };
-    }
-
-    private Adapter<Resource.NfsServer> nfs() {
-        return new Simple<>(Resource.NfsServer.class, host) {
-            @Override
-            Facts look(Resource.NfsServer r) throws IOException {
-                return ServerAdapters.this.look(r.group(), Protocol.NFS);
-            }
-
-            @Override
-            public boolean holds(Resource.NfsServer r, Facts facts) {
-                return facts.get("server").equals(Json.text(new Server(r.shares(), r.mounts(), r.state())));
-            }
-
-            @Override
-            void make(Resource.NfsServer r) throws IOException {
-                serve(r.group(), Protocol.NFS, new Server(r.shares(), r.mounts(), r.state()));
-            }
-
-            @Override
-            void putBack(Resource.NfsServer r, Facts before) throws IOException {
-                ServerAdapters.this.putBack(r.group(), Protocol.NFS, before);
+            void putBack(R r, Facts before) throws IOException {
+                if (before.isNothing()) {
+                    Files.deleteIfExists(file(host.world(), host.appliance(), r.group(), protocol));
+                } else {
+                    serve(r.group(), protocol, Json.read(before.get("server"), Server.class));
+                }
             }
         };
     }
 
     /** Reports the shares that do not answer in the fact {@code silent}, which is absent if all shares answer. */
     private Adapter<Resource.AnsweringShares> answering() {
-        return new Simple<>(Resource.AnsweringShares.class, host) {
+        return new Check<>(Resource.AnsweringShares.class, host) {
             @Override
             Facts look(Resource.AnsweringShares r) throws IOException {
                 Map<Protocol, Optional<Server>> servers = new EnumMap<>(Protocol.class);
@@ -189,22 +163,9 @@ final class ServerAdapters {
             }
 
             @Override
-            public boolean holds(Resource.AnsweringShares r, Facts facts) {
-                return facts.isNothing();
-            }
-
-            @Override
-            void make(Resource.AnsweringShares r) throws IOException {
-                Facts facts = look(r);
-                if (!facts.isNothing()) {
-                    throw new IOException("no response in the group's network namespace from " + facts.get("silent")
-                            + " on " + host.appliance());
-                }
-            }
-
-            @Override
-            void putBack(Resource.AnsweringShares r, Facts before) {
-                // A check has nothing to revert.
+            String failure(Resource.AnsweringShares r, Facts fault) {
+                return "no response in the group's network namespace from " + fault.get("silent") + " on "
+                        + host.appliance();
             }
         };
     }

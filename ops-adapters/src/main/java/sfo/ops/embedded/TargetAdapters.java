@@ -122,7 +122,7 @@ final class TargetAdapters {
 
     /** Facts: {@code silent}, the LUNs that do not answer; nothing if all do. */
     private Adapter<Resource.AnsweringTargets> answering() {
-        return new Simple<>(Resource.AnsweringTargets.class, host) {
+        return new Check<>(Resource.AnsweringTargets.class, host) {
             @Override
             Facts look(Resource.AnsweringTargets r) throws IOException {
                 Optional<Server> server = Disk.read(file(r.group()), Server.class);
@@ -140,22 +140,9 @@ final class TargetAdapters {
             }
 
             @Override
-            public boolean holds(Resource.AnsweringTargets r, Facts facts) {
-                return facts.isNothing();
-            }
-
-            @Override
-            void make(Resource.AnsweringTargets r) throws IOException {
-                Facts facts = look(r);
-                if (!facts.isNothing()) {
-                    throw new IOException("no response in the group's network namespace from " + facts.get("silent")
-                            + " on " + host.appliance());
-                }
-            }
-
-            @Override
-            void putBack(Resource.AnsweringTargets r, Facts before) {
-                // A check has nothing to revert.
+            String failure(Resource.AnsweringTargets r, Facts fault) {
+                return "no response in the group's network namespace from " + fault.get("silent") + " on "
+                        + host.appliance();
             }
         };
     }

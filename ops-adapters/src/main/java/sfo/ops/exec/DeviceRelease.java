@@ -19,11 +19,6 @@ public final class DeviceRelease {
 
     private static final Poll POLL = Poll.every(Duration.ofMillis(2));
 
-    @FunctionalInterface
-    public interface Condition {
-        boolean holds() throws HostException;
-    }
-
     private DeviceRelease() {}
 
     /**
@@ -32,7 +27,7 @@ public final class DeviceRelease {
      *
      * @return whether the device became free
      */
-    public static boolean await(Path device, Condition free, Call call) throws HostException {
+    public static boolean await(Path device, Poll.Condition free, Call call) throws HostException {
         ProgressWatch watch = call.watch();
         Call total = Call.within(TOTAL_LIMIT);
         Call idle = Call.within(IDLE_LIMIT);

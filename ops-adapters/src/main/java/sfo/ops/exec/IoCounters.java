@@ -36,14 +36,11 @@ public final class IoCounters {
     }
 
     private static long sum(long pid, String... fields) {
-        try {
-            return Files.readAllLines(Path.of("/proc/" + pid + "/io")).stream()
-                    .filter(line -> Stream.of(fields).anyMatch(line::startsWith))
-                    .mapToLong(line -> Long.parseUnsignedLong(line.substring(line.indexOf(' ') + 1)))
-                    .sum();
-        } catch (IOException ended) {
-            return 0;
-        }
+        return ProcFs.read(Path.of("/proc/" + pid + "/io"))
+                .lines()
+                .filter(line -> Stream.of(fields).anyMatch(line::startsWith))
+                .mapToLong(line -> Long.parseUnsignedLong(line.substring(line.indexOf(' ') + 1)))
+                .sum();
     }
 
     static long ofTree(Process process) {

@@ -249,11 +249,7 @@ public final class Native {
     }
 
     private static boolean isSocket(Path fd) {
-        try {
-            return Files.readSymbolicLink(fd).toString().startsWith("socket:");
-        } catch (IOException closedMeanwhile) {
-            return false;
-        }
+        return ProcFs.target(fd).toString().startsWith("socket:");
     }
 
     private static Optional<Tcp> fetched(int process, int fd, Duration limit) throws IOException {

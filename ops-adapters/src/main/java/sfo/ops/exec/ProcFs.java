@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 
-/** Reads what /proc shows about processes and their mounts. A process may exit at any time. */
+/** Reads what /proc and /sys show about processes, mounts and devices. Any of these may disappear at any time. */
 public final class ProcFs {
     private ProcFs() {}
 
@@ -55,7 +55,7 @@ public final class ProcFs {
         Map<Path, String> found = new LinkedHashMap<>();
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path process : processes) {
-                if (mounts(process).contains(" " + source + " ")) {
+                if (read(process.resolve("mountinfo")).contains(" " + source + " ")) {
                     found.putIfAbsent(target(process.resolve("ns/mnt")), name(process));
                 }
             }
@@ -80,12 +80,44 @@ public final class ProcFs {
         }
     }
 
-    private static String mounts(Path process) {
+    /** Empty if the file's process or device no longer exists. Decodes leniently, like {@link #mountInfo}. */
+    public static String read(Path file) {
         try {
-            return mountInfo(process);
+            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         } catch (IOException gone) {
             return "";
         }
+    }
+
+    /** An attribute without its line break; empty if the device is gone or lacks it. */
+    public static Optional<String> attribute(Path file) {
+        try {
+            return Optional.of(Files.readString(file).strip());
+        } catch (IOException absent) {
+            return Optional.empty();
+        }
+    }
+
+    /** Empty if the directory's process or device no longer exists. */
+    public static List<Path> list(Path directory) {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.toList();
+        } catch (IOException | UncheckedIOException gone) {
+            return List.of();
+        }
+    }
+
+    /** The links to a process's open files. */
+    public static Stream<Path> descriptors(Path process) {
+        return list(process.resolve("fd")).stream();
+    }
+
+    /** Undoes the octal escapes of a mount table. */
+    public static String unescape(String field) {
+        return field.replace("\\040", " ")
+                .replace("\\011", "\t")
+                .replace("\\012", "\n")
+                .replace("\\134", "\\");
     }
 
     public static Path target(Path link) {
@@ -107,12 +139,9 @@ public final class ProcFs {
     }
 
     private static boolean hasThreadIn(long pid, String state) {
-        try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
-            return threads.anyMatch(thread ->
-                    stat(thread).filter(fields -> fields[0].equals(state)).isPresent());
-        } catch (IOException | UncheckedIOException ended) {
-            return false;
-        }
+        return list(Path.of("/proc/" + pid + "/task")).stream()
+                .flatMap(thread -> stat(thread).stream())
+                .anyMatch(fields -> fields[0].equals(state));
     }
 
     /** The processor time that the process has used, in clock ticks; 0 if it has ended. */

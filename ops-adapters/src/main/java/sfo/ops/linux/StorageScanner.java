@@ -92,9 +92,7 @@ public final class StorageScanner {
     }
 
     private static void thread(Runnable work) {
-        Thread thread = new Thread(work, "storage-look");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("storage-look").start(work);
     }
 
     private StorageView scanKind(String kind, Call call) {

@@ -116,18 +116,16 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
     }
 
     private R without(R resource, Set<String> names) {
-        Resource rest = resource;
-        if (resource instanceof Resource.SmbServer r) {
-            rest = r.withShares(sharesWithout(r.shares(), names));
-        } else if (resource instanceof Resource.NfsServer r) {
-            rest = r.withShares(sharesWithout(r.shares(), names));
-        } else if (resource instanceof Resource.AnsweringShares r) {
-            rest = new Resource.AnsweringShares(r.group(), sharesWithout(r.shares(), names), r.address());
-        } else if (resource instanceof Resource.IscsiServer r) {
-            rest = r.withTargets(targetsWithout(r.targets(), names));
-        } else if (resource instanceof Resource.AnsweringTargets r) {
-            rest = new Resource.AnsweringTargets(r.group(), targetsWithout(r.targets(), names), r.address());
-        }
+        Resource rest = switch (resource) {
+            case Resource.SmbServer r -> r.withShares(sharesWithout(r.shares(), names));
+            case Resource.NfsServer r -> r.withShares(sharesWithout(r.shares(), names));
+            case Resource.AnsweringShares r ->
+                new Resource.AnsweringShares(r.group(), sharesWithout(r.shares(), names), r.address());
+            case Resource.IscsiServer r -> r.withTargets(targetsWithout(r.targets(), names));
+            case Resource.AnsweringTargets r ->
+                new Resource.AnsweringTargets(r.group(), targetsWithout(r.targets(), names), r.address());
+            default -> resource;
+        };
         return kind().cast(rest);
     }
 }

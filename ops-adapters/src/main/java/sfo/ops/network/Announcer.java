@@ -80,11 +80,8 @@ final class Announcer implements AutoCloseable {
     }
 
     private final Map<Key, Running> running = new ConcurrentHashMap<>();
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(work -> {
-        Thread thread = new Thread(work, "announcer");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("announcer").factory());
 
     /** Starts only the periodic announcements, unless they are already running with this MAC address. */
     void refresh(Namespace where, String device, byte[] mac, List<InetAddress> addresses, Call call)

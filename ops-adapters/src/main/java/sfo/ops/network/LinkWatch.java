@@ -45,9 +45,7 @@ final class LinkWatch implements AutoCloseable {
 
     /** After each event, {@code listener} is called for every group that has a namespace here. */
     void start(Consumer<String> listener) {
-        Thread thread = new Thread(() -> run(listener), "link-watch");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("link-watch").start(() -> run(listener));
     }
 
     private void run(Consumer<String> listener) {

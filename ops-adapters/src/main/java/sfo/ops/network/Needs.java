@@ -1,9 +1,6 @@
 package sfo.ops.network;
 
-import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +13,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.libc.Libc;
 
 /** Checks the prerequisites of the network adapters. */
@@ -94,14 +92,11 @@ final class Needs {
     }
 
     private static BigInteger capabilities() {
-        try {
-            return Files.readAllLines(Path.of("/proc/self/status"), StandardCharsets.UTF_8).stream()
-                    .filter(line -> line.startsWith("CapEff:"))
-                    .map(line -> new BigInteger(line.substring(7).strip(), 16))
-                    .findFirst()
-                    .orElse(BigInteger.ZERO);
-        } catch (IOException e) {
-            return BigInteger.ZERO;
-        }
+        return ProcFs.read(Path.of("/proc/self/status"))
+                .lines()
+                .filter(line -> line.startsWith("CapEff:"))
+                .map(line -> new BigInteger(line.substring(7).strip(), 16))
+                .findFirst()
+                .orElse(BigInteger.ZERO);
     }
 }

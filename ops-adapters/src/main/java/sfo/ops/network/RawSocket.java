@@ -28,11 +28,8 @@ public final class RawSocket implements AutoCloseable {
      * Closes sockets in the background. Closing a packet socket blocks in the kernel for tens of milliseconds, which
      * must not delay a step.
      */
-    private static final ExecutorService CLOSER = Executors.newSingleThreadExecutor(work -> {
-        Thread thread = new Thread(work, "socket-closer");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private static final ExecutorService CLOSER = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().daemon().name("socket-closer").factory());
 
     /** SKF_AD_OFF + SKF_AD_IFINDEX: where a socket filter reads the index of the device that finally receives a frame. */
     private static final int RECEIVING_DEVICE = -0x1000 + 8;

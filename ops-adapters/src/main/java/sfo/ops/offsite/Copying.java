@@ -247,7 +247,7 @@ public final class Copying {
                     shortfall));
         }
         if (!rsync.fsyncs() && to.host().isEmpty()) {
-            run(List.of("sync", "-f", to.text()), "", call);
+            Rsync.runTool(exec, List.of("sync", "-f", to.text()), "", call);
         }
         return totals;
     }
@@ -319,12 +319,5 @@ public final class Copying {
             throw new HostException("rsync --stats printed no transfer totals: " + stats.strip());
         }
         return Long.parseLong(line.group(1).replaceAll("[,.]", ""));
-    }
-
-    private void run(List<String> argv, String stdin, Call call) throws HostException {
-        Exec.Output output = exec.run(call, argv, stdin);
-        if (!output.ok()) {
-            throw Rsync.failure(argv.get(0), output);
-        }
     }
 }

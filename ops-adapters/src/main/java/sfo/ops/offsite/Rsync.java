@@ -217,6 +217,14 @@ public final class Rsync {
         throw failure("rsync", output);
     }
 
+    /** Runs another tool, and reports its failure like one of rsync. */
+    static void runTool(Exec exec, List<String> argv, String stdin, Call call) throws HostException {
+        Exec.Output output = exec.run(call, argv, stdin);
+        if (!output.ok()) {
+            throw failure(argv.get(0), output);
+        }
+    }
+
     /** Quotes only the end of the output, which may have a line for every file. */
     static HostException failure(String tool, Exec.Output output) {
         String text = (output.err().isBlank() ? output.out() : output.err()).strip();

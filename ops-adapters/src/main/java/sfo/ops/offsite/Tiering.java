@@ -83,7 +83,7 @@ public final class Tiering {
             Path list = Files.createTempFile("sfo-tier-", ".list");
             try {
                 argv.addAll(List.of("-fprintf", list.toString(), "%s %T@ %p\\0"));
-                run(argv, "", call);
+                Rsync.runTool(exec, argv, "", call);
                 return read(list, source, fits, most);
             } finally {
                 Files.delete(list);
@@ -202,13 +202,6 @@ public final class Tiering {
             flush(remaining, call);
         } else {
             throw Rsync.failure("sync", output);
-        }
-    }
-
-    private void run(List<String> argv, String stdin, Call call) throws HostException {
-        Exec.Output output = exec.run(call, argv, stdin);
-        if (!output.ok()) {
-            throw Rsync.failure(argv.get(0), output);
         }
     }
 }

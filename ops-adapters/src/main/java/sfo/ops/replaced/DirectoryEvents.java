@@ -41,9 +41,7 @@ final class DirectoryEvents implements AutoCloseable {
     private synchronized WatchService service() throws IOException {
         if (service == null) {
             WatchService created = Path.of("/").getFileSystem().newWatchService();
-            Thread thread = new Thread(() -> dispatch(created), "directory-events");
-            thread.setDaemon(true);
-            thread.start();
+            Thread.ofPlatform().daemon().name("directory-events").start(() -> dispatch(created));
             service = created;
         }
         return service;

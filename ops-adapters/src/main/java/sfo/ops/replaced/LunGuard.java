@@ -3,18 +3,14 @@ package sfo.ops.replaced;
 import java.util.function.Function;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
+import sfo.ops.api.ForwardingAdapter;
 import sfo.ops.api.HostException;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
 
 /** Routes the changes of an iSCSI server, tgt or LIO, through its group's {@link ServedLuns}. */
-final class LunGuard extends Guard<IscsiServer> {
-    private final Function<String, ServedLuns> groups;
-
-    LunGuard(Adapter<IscsiServer> inner, Function<String, ServedLuns> groups) {
-        super(inner);
-        this.groups = groups;
-    }
+record LunGuard(Adapter<IscsiServer> inner, Function<String, ServedLuns> groups)
+        implements ForwardingAdapter<IscsiServer> {
 
     @Override
     public void apply(IscsiServer resource, Call call) throws HostException {

@@ -3,6 +3,7 @@ package sfo.ops.replaced;
 import java.util.function.BiFunction;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
+import sfo.ops.api.ForwardingAdapter;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
@@ -10,15 +11,13 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.protocol.plan.Resource.MountedVolume;
 
-/** Protects a volume's {@link StateDirectory} for as long as the volume is mounted or its pool is imported. */
-final class MountGuard<R extends Resource> extends Guard<R> {
-    private final BiFunction<String, String, StateDirectory> directories;
-
-    /** @param directories returns the state directory for a group and volume */
-    MountGuard(Adapter<R> inner, BiFunction<String, String, StateDirectory> directories) {
-        super(inner);
-        this.directories = directories;
-    }
+/**
+ * Protects a volume's {@link StateDirectory} for as long as the volume is mounted or its pool is imported.
+ *
+ * @param directories returns the state directory for a group and volume
+ */
+record MountGuard<R extends Resource>(Adapter<R> inner, BiFunction<String, String, StateDirectory> directories)
+        implements ForwardingAdapter<R> {
 
     private StateDirectory directory(R resource) {
         Volume volume =

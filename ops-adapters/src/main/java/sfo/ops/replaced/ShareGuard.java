@@ -10,6 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
+import sfo.ops.api.ForwardingAdapter;
 import sfo.ops.api.HostException;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
@@ -24,16 +25,9 @@ import sfo.protocol.plan.Resource.NfsServer;
 import sfo.protocol.plan.Resource.SmbServer;
 
 /** Restarts an SMB or NFS server when its {@link OpenedPaths} require that. Adds the fact {@code replaced}. */
-final class ShareGuard<R extends Resource> extends Guard<R> {
+record ShareGuard<R extends Resource>(Adapter<R> inner, GroupServers servers) implements ForwardingAdapter<R> {
     private static final Logger LOG = LoggerFactory.getLogger(ShareGuard.class);
     private static final String REPLACED = "replaced";
-
-    private final GroupServers servers;
-
-    ShareGuard(Adapter<R> inner, GroupServers servers) {
-        super(inner);
-        this.servers = servers;
-    }
 
     private OpenedPaths opened(R resource) {
         return new OpenedPaths(servers.server(resource.group(), resource instanceof SmbServer ? "smb" : "nfs"));

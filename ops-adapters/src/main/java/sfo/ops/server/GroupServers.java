@@ -301,15 +301,9 @@ public final class GroupServers {
     public Map<String, Long> programs(Server server) throws HostException {
         Map<String, Long> programs = new HashMap<>();
         for (ProcessHandle process : processes(server)) {
-            try {
-                programs.merge(
-                        Files.readString(Path.of("/proc/" + process.pid() + "/comm"))
-                                .strip(),
-                        process.pid(),
-                        (one, other) -> startOf(other).isBefore(startOf(one)) ? other : one);
-            } catch (IOException ended) {
-                // The process has exited.
-            }
+            ProcFs.attribute(Path.of("/proc/" + process.pid() + "/comm"))
+                    .ifPresent(name -> programs.merge(
+                            name, process.pid(), (one, other) -> startOf(other).isBefore(startOf(one)) ? other : one));
         }
         return programs;
     }
@@ -383,7 +377,7 @@ public final class GroupServers {
         if (resident.map(MARKS::get).filter(mark -> !mark.equals(server.mark())).isPresent()) {
             return false;
         }
-        boolean marked = mounts(task).contains(" - tmpfs " + server.mark() + " ");
+        boolean marked = ProcFs.mountInfo(task).contains(" - tmpfs " + server.mark() + " ");
         if (marked && resident.isPresent()) {
             if (MARKS.size() >= MOST_MARKS) {
                 MARKS.clear();
@@ -489,19 +483,13 @@ public final class GroupServers {
                 || ProcFs.hasBlockedThread(main);
     }
 
-    /** A condition that a server is about to meet. */
-    @FunctionalInterface
-    public interface Condition {
-        boolean holds() throws HostException;
-    }
-
     /**
      * Waits for a server that is starting or reloading.
      *
      * @param goal the text that follows "waiting for the server to" in error messages
      * @throws HostException quoting the server's logs, as soon as its main process exits or when the time runs out
      */
-    public void await(Server server, Supplier<String> goal, Condition condition, Call call) throws HostException {
+    public void await(Server server, Supplier<String> goal, Poll.Condition condition, Call call) throws HostException {
         long began = System.nanoTime();
         boolean reached = STARTING.within(call, () -> {
             if (condition.holds()) {
@@ -546,10 +534,10 @@ public final class GroupServers {
     public List<Path> hiddenFrom(Server server, List<Path> folders) throws HostException {
         List<ProcessHandle> processes = processes(server);
         try {
-            String here = mounts(Path.of("/proc/self"));
+            String here = ProcFs.mountInfo(Path.of("/proc/self"));
             String there = processes.isEmpty()
                     ? ""
-                    : mounts(Path.of("/proc/" + processes.get(0).pid()));
+                    : ProcFs.mountInfo(Path.of("/proc/" + processes.get(0).pid()));
             return folders.stream()
                     .filter(folder -> !MountTable.at(here, folder).equals(MountTable.at(there, folder)))
                     .toList();
@@ -584,10 +572,5 @@ public final class GroupServers {
             }
         }
         RunFiles.delete(server.folder());
-    }
-
-    /** Decodes leniently, because directory names need not be valid UTF-8. */
-    private static String mounts(Path process) throws IOException {
-        return new String(Files.readAllBytes(process.resolve("mountinfo")), StandardCharsets.UTF_8);
     }
 }

@@ -1,6 +1,7 @@
 package sfo.ops.server;
 
 import java.nio.file.Path;
+import sfo.ops.exec.ProcFs;
 
 /** Parses {@code /proc/PID/mountinfo} and escapes paths for use in mount tables. */
 public final class MountTable {
@@ -18,11 +19,11 @@ public final class MountTable {
             if (fields.length < 5) {
                 continue;
             }
-            Path point = Path.of(unescape(fields[4]));
+            Path point = Path.of(ProcFs.unescape(fields[4]));
             if (path.startsWith(point) && point.startsWith(deepest)) {
                 deepest = point;
                 found = fields[2] + " "
-                        + Path.of(unescape(fields[3]))
+                        + Path.of(ProcFs.unescape(fields[3]))
                                 .resolve(point.relativize(path))
                                 .normalize();
             }
@@ -35,12 +36,5 @@ public final class MountTable {
                 .replace(" ", "\\040")
                 .replace("\t", "\\011")
                 .replace("\n", "\\012");
-    }
-
-    public static String unescape(String field) {
-        return field.replace("\\040", " ")
-                .replace("\\011", "\t")
-                .replace("\\012", "\n")
-                .replace("\\134", "\\");
     }
 }

@@ -1,6 +1,7 @@
 package sfo.ops.server;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -45,7 +46,7 @@ public final class RunFiles {
             return entries.toList();
         } catch (NoSuchFileException e) {
             return List.of();
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             throw new HostException("cannot list " + directory + ": " + e.getMessage(), e);
         }
     }

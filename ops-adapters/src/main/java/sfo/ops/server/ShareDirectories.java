@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Share;
@@ -106,5 +107,12 @@ public final class ShareDirectories {
                     "share " + share.name() + ": option '" + key + "' is not supported; supported options are "
                             + String.join(", ", new java.util.TreeSet<>(allowed)));
         }
+    }
+
+    /** The directories that a server must see. They include volumes without shares, so that adding a share needs no restart. */
+    public static List<Path> visible(String state, Map<String, String> mounts) {
+        return Stream.concat(Stream.of(state), mounts.values().stream())
+                .map(Path::of)
+                .toList();
     }
 }

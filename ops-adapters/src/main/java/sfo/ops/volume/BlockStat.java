@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.control.DeviceCounters;
 
@@ -46,14 +47,10 @@ public record BlockStat(long requests, long millis, long sectors, long inFlight)
     }
 
     private static Optional<long[]> fields(Path directory) {
-        try {
-            return Optional.of(Stream.of(
-                            Files.readString(directory.resolve("stat")).strip().split(" +", -1))
-                    .mapToLong(Long::parseUnsignedLong)
-                    .toArray());
-        } catch (IOException gone) {
-            return Optional.empty();
-        }
+        return ProcFs.attribute(directory.resolve("stat"))
+                .map(line -> Stream.of(line.split(" +", -1))
+                        .mapToLong(Long::parseUnsignedLong)
+                        .toArray());
     }
 
     /**

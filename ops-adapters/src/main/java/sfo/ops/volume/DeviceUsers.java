@@ -1,7 +1,6 @@
 package sfo.ops.volume;
 
 import java.io.IOException;
-import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,24 +44,11 @@ public final class DeviceUsers {
     private static Optional<String> process(Path real) throws IOException {
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path process : processes) {
-                if (hasOpen(process, real)) {
+                if (ProcFs.descriptors(process).map(ProcFs::target).anyMatch(real::equals)) {
                     return Optional.of(ProcFs.name(process));
                 }
             }
         }
         return Optional.empty();
-    }
-
-    private static boolean hasOpen(Path process, Path real) {
-        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
-            for (Path descriptor : descriptors) {
-                if (ProcFs.target(descriptor).equals(real)) {
-                    return true;
-                }
-            }
-            return false;
-        } catch (IOException | DirectoryIteratorException ended) {
-            return false;
-        }
     }
 }

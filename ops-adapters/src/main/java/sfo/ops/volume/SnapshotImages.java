@@ -1,18 +1,16 @@
 package sfo.ops.volume;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
+import sfo.ops.server.RunFiles;
 import sfo.ops.volume.snapshot.Snapshots;
 import sfo.protocol.model.Volume;
 
@@ -44,17 +42,12 @@ public record SnapshotImages(String group, Volume volume, Path folder, Source so
 
     private List<String> all() throws HostException {
         String prefix = file("").toString();
-        try (Stream<Path> all = Files.list(folder)) {
-            return all.map(Path::toString)
-                    .filter(file -> file.startsWith(prefix))
-                    .map(file -> file.substring(prefix.length()))
-                    .sorted()
-                    .toList();
-        } catch (NoSuchFileException none) {
-            return List.of();
-        } catch (IOException | UncheckedIOException e) {
-            throw new HostException("cannot list " + folder + ": " + e.getMessage(), e);
-        }
+        return RunFiles.list(folder).stream()
+                .map(Path::toString)
+                .filter(file -> file.startsWith(prefix))
+                .map(file -> file.substring(prefix.length()))
+                .sorted()
+                .toList();
     }
 
     @Override

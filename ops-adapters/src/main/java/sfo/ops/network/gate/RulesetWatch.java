@@ -35,9 +35,7 @@ final class RulesetWatch implements AutoCloseable {
     /** Starts watching, unless already started. */
     void start() {
         if (!started.getAndSet(true)) {
-            Thread thread = new Thread(this::run, "ruleset-watch");
-            thread.setDaemon(true);
-            thread.start();
+            Thread.ofPlatform().daemon().name("ruleset-watch").start(this::run);
         }
     }
 

@@ -163,23 +163,18 @@ public final class MountedViews implements SyncViews {
     private void watchSpace(String key, String tag) {
         CountDownLatch closed = new CountDownLatch(1);
         watched.put(key, closed);
-        Thread watcher = new Thread(
-                () -> {
-                    try {
-                        while (!closed.await(250, TimeUnit.MILLISECONDS)) {
-                            if (new ScratchSpace(data).isExhausted()
-                                    || store(key).isFull()) {
-                                outOfSpace.add(key);
-                                exec.endOrphans(tag, Call.within(Duration.ofSeconds(30)));
-                            }
-                        }
-                    } catch (HostException | InterruptedException e) {
-                        LOG.warn("Cannot stop the sync that is filling {}: {}", data, e.toString());
+        Thread.ofPlatform().daemon().name("sync-space").start(() -> {
+            try {
+                while (!closed.await(250, TimeUnit.MILLISECONDS)) {
+                    if (new ScratchSpace(data).isExhausted() || store(key).isFull()) {
+                        outOfSpace.add(key);
+                        exec.endOrphans(tag, Call.within(Duration.ofSeconds(30)));
                     }
-                },
-                "sync-space");
-        watcher.setDaemon(true);
-        watcher.start();
+                }
+            } catch (HostException | InterruptedException e) {
+                LOG.warn("Cannot stop the sync that is filling {}: {}", data, e.toString());
+            }
+        });
     }
 
     @Override

@@ -56,11 +56,10 @@ final class ClientAddresses {
     private final Map<String, Known> byGroup = new ConcurrentHashMap<>();
 
     ClientAddresses(Exec exec) {
-        this(new SystemNameService(exec), System::nanoTime, task -> {
-            Thread thread = new Thread(task, "nfs-client-refresh");
-            thread.setDaemon(true);
-            thread.start();
-        });
+        this(
+                new SystemNameService(exec),
+                System::nanoTime,
+                task -> Thread.ofPlatform().daemon().name("nfs-client-refresh").start(task));
     }
 
     ClientAddresses(NameService names, LongSupplier nanos, Executor background) {

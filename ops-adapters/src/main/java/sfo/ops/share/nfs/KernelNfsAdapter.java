@@ -210,8 +210,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     /** Makes the server serve these exports, by reloading it if possible and otherwise by restarting it. */
     private void make(NfsServer resource, KernelExports wanted, Startup startup, Call call) throws HostException {
         Server server = server(resource);
-        List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
-        resource.mounts().values().forEach(mount -> seen.add(Path.of(mount)));
+        List<Path> seen = ShareDirectories.visible(resource.state(), resource.mounts());
         Facts now = inspect(resource, call);
         boolean inPlace = now.get("running").equals("yes")
                 && Startup.of(now).equals(startup)

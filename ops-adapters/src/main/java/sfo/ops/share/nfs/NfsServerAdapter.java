@@ -182,20 +182,10 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         }
     }
 
-    /**
-     * The directories that the server must see. They include volumes without shares, so that adding a share needs no
-     * restart.
-     */
-    private static List<Path> visibleDirectories(NfsServer resource) {
-        List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
-        resource.mounts().values().forEach(mount -> seen.add(Path.of(mount)));
-        return seen;
-    }
-
     /** Makes the server use this configuration, by reloading it if possible and otherwise by restarting it. */
     private void make(NfsServer resource, ServerConfig wanted, String exports, Call call) throws HostException {
         Server server = servers.server(resource.group(), "nfs");
-        List<Path> seen = visibleDirectories(resource);
+        List<Path> seen = ShareDirectories.visible(resource.state(), resource.mounts());
         ServerConfig current = ServerConfig.of(server, RunFiles.read(server.file(LOADED)));
         String loaded = current.text();
         String config = wanted.text();
@@ -267,7 +257,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 exec.tell(call, "kill", "-HUP", Long.toString(process.pid()));
             }
         }
-        GroupServers.Condition reloaded = () -> {
+        Poll.Condition reloaded = () -> {
             String news = ServerLogs.since(mark, log);
             boolean complete = news.contains("Reread exports complete");
             if (!complete && news.contains("Error while parsing")) {

@@ -68,11 +68,8 @@ public final class SystemNameService implements NameService {
      */
     private static <T> Map<String, T> parallel(List<String> keys, Function<String, Optional<T>> lookup, Call call) {
         Map<String, T> answers = new ConcurrentHashMap<>();
-        ExecutorService pool = Executors.newFixedThreadPool(THREADS, task -> {
-            Thread thread = new Thread(task, "nfs-client-lookup");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService pool = Executors.newFixedThreadPool(
+                THREADS, Thread.ofPlatform().daemon().name("nfs-client-lookup").factory());
         try {
             keys.forEach(key -> pool.execute(() -> lookup.apply(key).ifPresent(answer -> answers.put(key, answer))));
             pool.shutdown();

@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.MountTable;
@@ -108,7 +109,7 @@ public final class PersistentHandles {
         Set<Path> roots = new TreeSet<>(volumes);
         StringBuilder mtab = new StringBuilder();
         for (String line : RunFiles.read(Path.of("/proc/self/mounts")).lines().toList()) {
-            Path point = Path.of(MountTable.unescape(line.split(" ", -1)[1]));
+            Path point = Path.of(ProcFs.unescape(line.split(" ", -1)[1]));
             if (volumes.stream().anyMatch(point::startsWith)) {
                 // Keep the original line too, because Samba needs the real device to report quotas.
                 mtab.append(line).append('\n');

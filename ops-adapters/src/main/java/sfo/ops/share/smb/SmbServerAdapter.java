@@ -146,7 +146,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         SmbConf.makeState(Path.of(resource.state()));
         if (make(server, config, resource, call)) {
             List<String> silent = new ArrayList<>();
-            GroupServers.Condition reloaded = () -> {
+            Poll.Condition reloaded = () -> {
                 silent.clear();
                 silent.addAll(silent(resource, call));
                 return silent.isEmpty();
@@ -173,16 +173,6 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         }
     }
 
-    /**
-     * The directories that the server must see. They include volumes without shares, so that adding a share needs no
-     * restart.
-     */
-    private static List<Path> visibleDirectories(SmbServer resource) {
-        List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
-        resource.mounts().values().forEach(mount -> seen.add(Path.of(mount)));
-        return seen;
-    }
-
     /** Makes the server use this configuration. Returns true after a reload, and false if it had to be started. */
     private boolean make(Server server, ServerConfig wanted, SmbServer resource, Call call) throws HostException {
         ServerConfig current = ServerConfig.of(server, RunFiles.read(server.file(LOADED)));
@@ -195,7 +185,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (!running
                 || current.needsRestartFor(wanted)
                 || change.needsRestart()
-                || !servers.hiddenFrom(server, visibleDirectories(resource)).isEmpty()) {
+                || !servers.hiddenFrom(server, ShareDirectories.visible(resource.state(), resource.mounts()))
+                        .isEmpty()) {
             if (running) {
                 clients.drain(server.group(), () -> false, call);
             }
@@ -298,7 +289,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         GuardedShares.install(server, config, resource.mounts().values());
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         command.add(GuestOwner.KEEP_MAPPING);
-        servers.start(server, PORT, command, visibleDirectories(resource), call);
+        servers.start(server, PORT, command, ShareDirectories.visible(resource.state(), resource.mounts()), call);
         Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));
         if (synced) {
             Preload.requireSynced(servers, server, rest);

@@ -6,11 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.BlockStat;
 
 /** Finds out whether a disk flushes slowly, without writing to it. */
@@ -66,10 +66,6 @@ public final class FlushSpeed {
 
     /** The sysfs directories of the devices that a device is built on. */
     public static List<Path> below(Path device) {
-        try (Stream<Path> lower = Files.list(device.resolve("slaves"))) {
-            return lower.toList();
-        } catch (IOException none) {
-            return List.of();
-        }
+        return ProcFs.list(device.resolve("slaves"));
     }
 }

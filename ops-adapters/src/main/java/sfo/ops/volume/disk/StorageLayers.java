@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.Zfs;
@@ -89,12 +90,12 @@ public final class StorageLayers {
         }
         visitDevice(device.get());
         String name = name(real(device.get()));
-        for (Path btrfs : list(Path.of("/sys/fs/btrfs"))) {
+        for (Path btrfs : ProcFs.list(Path.of("/sys/fs/btrfs"))) {
             if (Files.exists(btrfs.resolve("devices/" + name))) {
-                for (Path other : list(btrfs.resolve("devices"))) {
+                for (Path other : ProcFs.list(btrfs.resolve("devices"))) {
                     visitDevice(other);
                 }
-                if (list(btrfs.resolve("devinfo")).stream()
+                if (ProcFs.list(btrfs.resolve("devinfo")).stream()
                         .anyMatch(disk -> read(disk.resolve("missing")).equals("1"))) {
                     degraded.add(new Flaw(
                             "the btrfs file system at " + mount.point() + " lacks a device", "btrfs filesystem show"));
@@ -205,20 +206,7 @@ public final class StorageLayers {
         }
     }
 
-    /** Empty if the device has no such attribute. */
     private static String read(Path attribute) {
-        try {
-            return Files.readString(attribute).strip();
-        } catch (IOException absent) {
-            return "";
-        }
-    }
-
-    private static List<Path> list(Path directory) {
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.toList();
-        } catch (IOException absent) {
-            return List.of();
-        }
+        return ProcFs.attribute(attribute).orElse("");
     }
 }

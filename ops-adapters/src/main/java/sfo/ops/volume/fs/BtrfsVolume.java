@@ -1,9 +1,7 @@
 package sfo.ops.volume.fs;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -11,11 +9,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.server.RunFiles;
 import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.SnapshotVolume.Child;
 import sfo.protocol.model.Destination;
 
 /**
@@ -45,17 +44,11 @@ public final class BtrfsVolume implements SnapshotVolume {
 
     @Override
     public List<String> names(Call call) throws HostException {
-        Path folder = root.resolve(FOLDER);
-        try (Stream<Path> all = Files.list(folder)) {
-            return all.map(p -> String.valueOf(p.getFileName()))
-                    .filter(name -> !name.equals(SubvolumeTree.UNFINISHED))
-                    .sorted()
-                    .toList();
-        } catch (NoSuchFileException none) {
-            return List.of();
-        } catch (IOException | UncheckedIOException e) {
-            throw new HostException("cannot list " + folder + ": " + e.getMessage(), e);
-        }
+        return RunFiles.list(root.resolve(FOLDER)).stream()
+                .map(p -> String.valueOf(p.getFileName()))
+                .filter(name -> !name.equals(SubvolumeTree.UNFINISHED))
+                .sorted()
+                .toList();
     }
 
     @Override

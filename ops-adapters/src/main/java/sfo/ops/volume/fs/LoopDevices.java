@@ -14,6 +14,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
 
 /** Finds, attaches and detaches the loop devices that are backed by a file. */
 public final class LoopDevices {
@@ -78,22 +79,13 @@ public final class LoopDevices {
     }
 
     public static boolean isWritable(Path loop) {
-        try {
-            return Files.readString(Path.of("/sys/block/" + loop.getFileName() + "/ro"))
-                    .strip()
-                    .equals("0");
-        } catch (IOException removed) {
-            return false;
-        }
+        return ProcFs.attribute(Path.of("/sys/block/" + loop.getFileName() + "/ro"))
+                .equals(Optional.of("0"));
     }
 
     private static Optional<String> backingFile(Path loop) {
         Path name = loop.resolve("loop/backing_file");
-        try {
-            return name.toFile().exists() ? Optional.of(Files.readString(name).strip()) : Optional.empty();
-        } catch (IOException detached) {
-            return Optional.empty();
-        }
+        return name.toFile().exists() ? ProcFs.attribute(name) : Optional.empty();
     }
 
     /**

@@ -105,12 +105,12 @@ final class MountTree {
                         Integer.parseInt(left[0]),
                         Integer.parseInt(left[1]),
                         left[2],
-                        Path.of(Mounts.plain(left[3])),
-                        Path.of(Mounts.plain(left[4])),
+                        Path.of(ProcFs.unescape(left[3])),
+                        Path.of(ProcFs.unescape(left[4])),
                         List.of(left).subList(6, left.length),
                         right[0],
-                        Mounts.plain(right[1]),
-                        Mounts.plain(right[2]),
+                        ProcFs.unescape(right[1]),
+                        ProcFs.unescape(right[2]),
                         process));
             }
         }

@@ -1,7 +1,6 @@
 package sfo.ops.volume.fs;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,15 +58,20 @@ public final class Mounts {
         List<Mount> mounts = new ArrayList<>();
         try {
             for (String line : ProcFs.mountInfo(Path.of("/proc/self")).lines().toList()) {
-                if (!plain(line).contains(text)) {
+                if (!ProcFs.unescape(line).contains(text)) {
                     continue;
                 }
                 String[] halves = line.split(" - ", 2);
                 String[] left = halves[0].split(" ", -1);
                 String[] right = halves[1].split(" ", -1);
-                String source = plain(right[1]);
+                String source = ProcFs.unescape(right[1]);
                 mounts.add(new Mount(
-                        Path.of(plain(left[4])), right[0], source, file(source), isReadOnly(right[2]), plain(left[3])));
+                        Path.of(ProcFs.unescape(left[4])),
+                        right[0],
+                        source,
+                        file(source),
+                        isReadOnly(right[2]),
+                        ProcFs.unescape(left[3])));
             }
         } catch (IOException e) {
             throw new HostException("cannot read /proc/self/mountinfo: " + e.getMessage(), e);
@@ -225,7 +229,7 @@ public final class Mounts {
     private static void awaitDetached(Exec exec, Mount gone, Call call) throws HostException {
         String source = gone.source();
         Path loop = Path.of(source);
-        DeviceRelease.Condition detached =
+        Poll.Condition detached =
                 () -> gone.file().isEmpty() || !loopFile(source).equals(gone.file());
         Call unaided = Call.within(BUSY_RETRY.dividedBy(2));
         DeviceRelease.await(loop, () -> detached.holds() || unaided.left().isZero(), call);
@@ -241,16 +245,8 @@ public final class Mounts {
 
     /** Waits until the kernel has released the unmounted loop devices over {@code disk}. */
     static void awaitFree(Exec exec, Path disk, Call call) throws HostException {
-        try (DirectoryStream<Path> loops = Files.newDirectoryStream(Path.of("/sys/block"), "loop*")) {
-            for (Path loop : loops) {
-                String source = "/dev/" + loop.getFileName();
-                Optional<String> file = loopFile(source);
-                if (file.equals(Optional.of(disk.toString()))) {
-                    awaitRelease(exec, new Mount(disk, "", source, file, false, "/"), call);
-                }
-            }
-        } catch (IOException e) {
-            throw new HostException("cannot list the loop devices in /sys/block: " + e.getMessage(), e);
+        for (Path loop : LoopDevices.over(disk)) {
+            awaitRelease(exec, new Mount(disk, "", loop.toString(), Optional.of(disk.toString()), false, "/"), call);
         }
     }
 
@@ -286,20 +282,7 @@ public final class Mounts {
         if (!source.startsWith("/dev/loop")) {
             return Optional.empty();
         }
-        Path file = Path.of("/sys/block", source.substring("/dev/".length()), "loop/backing_file");
-        try {
-            return Optional.of(Files.readString(file).strip());
-        } catch (IOException detached) {
-            return Optional.empty();
-        }
-    }
-
-    /** Undoes the octal escapes of mountinfo. */
-    static String plain(String text) {
-        return text.replace("\\040", " ")
-                .replace("\\011", "\t")
-                .replace("\\012", "\n")
-                .replace("\\134", "\\");
+        return ProcFs.attribute(Path.of("/sys/block", source.substring("/dev/".length()), "loop/backing_file"));
     }
 
     /** A device number as MAJOR:MINOR, which is its form in the mount table and in sysfs. */

@@ -1,9 +1,5 @@
 package sfo.ops.volume.fs;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -42,20 +38,15 @@ final class OpenFiles {
     }
 
     private boolean hasDescriptor(Path process) {
-        try (Stream<Path> descriptors = Files.list(process.resolve("fd"))) {
-            return descriptors.anyMatch(link -> {
-                Path target = ProcFs.target(link);
-                return targets.contains(target)
-                        || (target.isAbsolute()
-                                && namesMount(process, process.resolve("fdinfo/" + link.getFileName())));
-            });
-        } catch (IOException | UncheckedIOException exited) {
-            return false;
-        }
+        return ProcFs.descriptors(process).anyMatch(link -> {
+            Path target = ProcFs.target(link);
+            return targets.contains(target)
+                    || (target.isAbsolute() && namesMount(process, process.resolve("fdinfo/" + link.getFileName())));
+        });
     }
 
     private boolean hasMapping(Path process) {
-        return MAPPING.matcher(read(process.resolve("maps")))
+        return MAPPING.matcher(ProcFs.read(process.resolve("maps")))
                 .results()
                 .filter(map ->
                         devices.contains(Integer.parseInt(map.group(3), 16) + ":" + Integer.parseInt(map.group(4), 16)))
@@ -77,19 +68,10 @@ final class OpenFiles {
 
     /** A mount with a matching ID is looked up again, because the ID may have passed to another mount meanwhile. */
     private boolean namesMount(Path process, Path fdinfo) {
-        Matcher id = MOUNT_ID.matcher(read(fdinfo));
+        Matcher id = MOUNT_ID.matcher(ProcFs.read(fdinfo));
         return id.find()
                 && mounts.stream()
                         .filter(mount -> mount.id() == Integer.parseInt(id.group(1)))
                         .anyMatch(mount -> mount.isSeenBy(process) || mount.isSeenBy(mount.process()));
-    }
-
-    /** Reads a file in /proc or /sys; empty if its process or device no longer exists. */
-    static String read(Path file) {
-        try {
-            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
-        } catch (IOException gone) {
-            return "";
-        }
     }
 }

@@ -54,9 +54,9 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
                 processes.stream().filter(files::areUsedBy).toList(),
                 removed.subList(managed.size(), removed.size()),
                 loops,
-                OpenFiles.read(Path.of("/proc/swaps"))
+                ProcFs.read(Path.of("/proc/swaps"))
                         .lines()
-                        .map(line -> Path.of(Mounts.plain(line.split("\\s", 2)[0])))
+                        .map(line -> Path.of(ProcFs.unescape(line.split("\\s", 2)[0])))
                         .filter(file -> isOn(direct, file))
                         .toList());
     }
@@ -90,7 +90,7 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
 
     /** The Unix sockets that are bound to files on the volume. Each keeps its mount busy. */
     private static Stream<Path> sockets(List<Entry> volume) {
-        return OpenFiles.read(Path.of("/proc/net/unix"))
+        return ProcFs.read(Path.of("/proc/net/unix"))
                 .lines()
                 .map(line -> line.split(" +", 8))
                 .filter(fields -> fields.length == 8 && fields[7].startsWith("/"))
@@ -105,8 +105,7 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
     private static List<Path> loops(Exec exec, List<Entry> volume, Call call) throws HostException {
         List<Path> found = new ArrayList<>();
         for (Path block : list("/sys/block", "loop*")) {
-            Path file =
-                    Path.of(OpenFiles.read(block.resolve("loop/backing_file")).strip());
+            Path file = Path.of(ProcFs.read(block.resolve("loop/backing_file")).strip());
             if (volume.stream().anyMatch(mount -> file.startsWith(mount.point()))) {
                 String loop = "/dev/" + block.getFileName();
                 String device = exec.run(call, "losetup", "--noheadings", "--output", "BACK-MAJ:MIN", loop)

@@ -1,16 +1,15 @@
 package sfo.ops.volume.guard;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
 
 /**
  * Keeps one block device open exclusively, in a process that outlives the agent. {@code mount}, {@code mkfs}, {@code fsck}
@@ -28,15 +27,9 @@ public final class DeviceLock {
     }
 
     public boolean holds(Path device) {
-        Optional<Long> pid = process.pid();
-        if (pid.isEmpty()) {
-            return false;
-        }
-        try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid.get() + "/fd"))) {
-            return descriptors.anyMatch(descriptor -> isSame(descriptor, device));
-        } catch (IOException | UncheckedIOException exited) {
-            return false;
-        }
+        return process.pid().stream()
+                .flatMap(pid -> ProcFs.descriptors(Path.of("/proc/" + pid)))
+                .anyMatch(descriptor -> isSame(descriptor, device));
     }
 
     private static boolean isSame(Path descriptor, Path device) {

@@ -1,7 +1,6 @@
 package sfo.ops.volume.guard;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +15,7 @@ import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.PidFile;
 import sfo.ops.exec.Poll;
+import sfo.ops.exec.ProcFs;
 
 /**
  * One process of {@code backing-guard.c}. It outlives the agent, which finds it again through its pid file.
@@ -38,7 +38,8 @@ final class GuardProcess {
         this.mode = mode;
         this.folder = folder;
         this.identity = new PidFile(
-                pidFile(), pid -> read(Path.of("/proc/" + pid + "/cmdline")).contains("\0" + pidFile() + "\0"));
+                pidFile(),
+                pid -> ProcFs.read(Path.of("/proc/" + pid + "/cmdline")).contains("\0" + pidFile() + "\0"));
     }
 
     private Path pidFile() {
@@ -55,7 +56,7 @@ final class GuardProcess {
 
     /** The process's warnings and errors. */
     String log() {
-        return read(logFile()).strip();
+        return ProcFs.read(logFile()).strip();
     }
 
     /** Starts the process, replacing any that is running. The protection is in effect when this returns. */
@@ -104,15 +105,7 @@ final class GuardProcess {
      * process loses its command line before it closes its files.
      */
     static boolean hasExited(long pid) {
-        String stat = read(Path.of("/proc/" + pid + "/stat"));
+        String stat = ProcFs.read(Path.of("/proc/" + pid + "/stat"));
         return stat.isEmpty() || stat.contains(") Z ");
-    }
-
-    private static String read(Path file) {
-        try {
-            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
-        } catch (IOException absent) {
-            return "";
-        }
     }
 }

@@ -14,6 +14,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.DeviceRelease;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.nbd.GenericNetlink.Attributes;
 
@@ -250,7 +251,7 @@ public final class NbdDevices {
         }
     }
 
-    private static void await(Path device, DeviceRelease.Condition free, Call call) throws HostException {
+    private static void await(Path device, Poll.Condition free, Call call) throws HostException {
         if (!DeviceRelease.await(device, free, call)) {
             throw new HostException(device + " is still in use"
                     + ProcFs.mountedElsewhere(device.toString()).orElse("; see: lsblk " + device));

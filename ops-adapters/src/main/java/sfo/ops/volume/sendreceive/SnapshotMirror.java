@@ -26,6 +26,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.CountedProgress;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.Mirror.OtherSide;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.fs.FileSystems;
@@ -63,11 +64,8 @@ public final class SnapshotMirror implements Mirror, CountedProgress, AutoClosea
     private final Zfs zfs;
     private final Map<String, SnapshotReplica> sides = new ConcurrentHashMap<>();
     private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
-    private final ScheduledExecutorService watcher = Executors.newSingleThreadScheduledExecutor(work -> {
-        Thread thread = new Thread(work, "snapshot-watch");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService watcher = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("snapshot-watch").factory());
 
     /**
      * @param data the directory of the durable records

@@ -63,9 +63,10 @@ final class SnapshotReceiver implements AutoCloseable {
                             + target.port() + ": " + e.getMessage() + "; see: ss -ltnp sport = :" + target.port(),
                     e);
         }
-        thread = new Thread(this::run, "snapshots to " + target.export());
-        thread.setDaemon(true);
-        thread.start();
+        thread = Thread.ofPlatform()
+                .daemon()
+                .name("snapshots to " + target.export())
+                .start(this::run);
     }
 
     private void run() {

@@ -70,9 +70,7 @@ final class SnapshotSender {
     }
 
     void start() {
-        Thread thread = new Thread(this::run, "snapshots of " + target.export());
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("snapshots of " + target.export()).start(this::run);
     }
 
     private void run() {

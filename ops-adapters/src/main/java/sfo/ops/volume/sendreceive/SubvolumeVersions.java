@@ -1,7 +1,6 @@
 package sfo.ops.volume.sendreceive;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -21,6 +20,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.ProgressWatch;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
+import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.SubvolumeTree;
 import sfo.ops.volume.snapshot.SnapServices;
 import sfo.ops.volume.snapshot.SnapshotVolume;
@@ -318,10 +318,9 @@ final class SubvolumeVersions implements Versions {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (Stream<Path> all = Files.list(directory)) {
-            return all.map(each -> String.valueOf(each.getFileName())).sorted().toList();
-        } catch (IOException | UncheckedIOException e) {
-            throw new HostException("cannot list " + directory + ": " + e.getMessage(), e);
-        }
+        return RunFiles.list(directory).stream()
+                .map(each -> String.valueOf(each.getFileName()))
+                .sorted()
+                .toList();
     }
 }

@@ -1,6 +1,5 @@
 package sfo.ops.volume.shared;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,6 +11,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskContent;
 import sfo.ops.volume.DiskIdFile;
@@ -180,16 +180,8 @@ final class SharedDiskIdentity {
                 .orElse("");
     }
 
-    /**
-     * Reads a sysfs attribute. Empty for a device without an identifier, for which the kernel omits the attribute or
-     * fails the read.
-     */
     private static String attribute(Path file) {
-        try {
-            return Files.readString(file).strip();
-        } catch (IOException noIdentifier) {
-            return "";
-        }
+        return ProcFs.attribute(file).orElse("");
     }
 
     private static boolean differ(String wwid, String other) {
