@@ -12,7 +12,9 @@ public interface Adapter<R extends Resource> {
     Class<R> kind();
 
     /** The tools, privileges and kernel features that this adapter needs and the host lacks. */
-    List<Lack> lacks();
+    default List<Lack> lacks() {
+        return List.of();
+    }
 
     /**
      * Reads the resource's state without changing it. An unchanged resource must give an equal result, so the facts

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.snapshot.Place;
@@ -75,7 +76,7 @@ record DestinationUse(Place place, Path local, String group, AutoService service
         if (to().kind() == Destination.Kind.ZFS) {
             return Optional.of(to().text().split("/", 2)[0]);
         }
-        try {
+        return Io.TYPED.get("cannot inspect " + to().text(), () -> {
             Path top = Path.of(to().text()).toRealPath();
             FileStore store = Files.getFileStore(top);
             for (Path up = top.getParent(); up != null && Files.getFileStore(up).equals(store); up = up.getParent()) {
@@ -83,9 +84,7 @@ record DestinationUse(Place place, Path local, String group, AutoService service
             }
             return Optional.of(top.toString())
                     .filter(any -> !store.name().contains(":") && !store.name().startsWith("//"));
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + to().text() + ": " + e, e);
-        }
+        });
     }
 
     /**

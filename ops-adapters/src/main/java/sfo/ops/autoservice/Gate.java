@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.TakenAway;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
@@ -116,15 +117,13 @@ final class Gate {
         synchronized (this) {
             standing(wanted.group()).ifPresent(s -> gone.addAll(s.services()));
             wanted.services().forEach(gone::remove);
-            try {
+            Io.TERSE.run("cannot change " + file, () -> {
                 if (wanted.services().isEmpty()) {
                     Durable.delete(file);
                 } else {
                     Durable.write(file, Json.bytes(wanted));
                 }
-            } catch (IOException e) {
-                throw new HostException("cannot change " + file + ": " + e.getMessage(), e);
-            }
+            });
         }
         for (AutoService service : gone) {
             end(wanted.group(), service, call);

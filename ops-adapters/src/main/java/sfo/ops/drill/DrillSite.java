@@ -1,6 +1,5 @@
 package sfo.ops.drill;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +15,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
@@ -80,11 +80,7 @@ final class DrillSite {
             throw new HostException("only " + (free >> 20) + " MiB are free in " + scratch + "; expected "
                     + ((2 * SplitBrainCopy.ROOM_LEFT) >> 20) + " MiB");
         }
-        try {
-            Durable.write(marker(scratch), Json.bytes(volumes));
-        } catch (IOException e) {
-            throw new HostException("cannot write " + marker(scratch) + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot write " + marker(scratch), () -> Durable.write(marker(scratch), Json.bytes(volumes)));
     }
 
     PointInTimeCopy copy(Volume volume) {
@@ -201,10 +197,6 @@ final class DrillSite {
     }
 
     private static void removeEmpty(Path directory) throws HostException {
-        try {
-            Files.deleteIfExists(directory);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + directory + ": " + e, e);
-        }
+        Io.TYPED.run("cannot remove " + directory, () -> Files.deleteIfExists(directory));
     }
 }

@@ -20,6 +20,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.FenceDevices;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
 import sfo.ops.api.ServiceRuns;
@@ -116,15 +117,13 @@ public final class EmbeddedHost implements HostWithDirectories, AutoCloseable {
             List<Settings.Peer> peers,
             Runnable death)
             throws HostException {
-        try {
+        return Io.TERSE.get("embedded host " + appliance + " in " + root, () -> {
             World world = World.at(root);
             Disk.replace(
                     world.appliance(appliance).resolve("storage-address"),
                     mirrorAddress.getBytes(StandardCharsets.UTF_8));
             return new EmbeddedHost(world, appliance, witnesses, peers, death);
-        } catch (IOException e) {
-            throw new HostException("embedded host " + appliance + " in " + root + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Changes with each power cycle. Simulates the kernel's boot id and the start time of pid 1. */

@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 
 /**
  * Runs commands from argument lists, with limits on their time and output. Apart from the demo's lab, the product
@@ -111,12 +112,8 @@ public final class Exec {
     private Output runAll(Call call, List<List<String>> commands, String stdin, CommandKind kind) throws HostException {
         String words = commands.stream().map(argv -> String.join(" ", argv)).collect(Collectors.joining(" | "));
         String run = THIS_JVM + RUNS.incrementAndGet();
-        List<Process> processes;
-        try {
-            processes = start(commands, call.tag(), run, kind);
-        } catch (IOException e) {
-            throw new HostException("cannot start " + commands.get(0).get(0) + ": " + e.getMessage(), e);
-        }
+        List<Process> processes =
+                Io.TERSE.get("cannot start " + commands.get(0).get(0), () -> start(commands, call.tag(), run, kind));
         Process last = processes.get(processes.size() - 1);
         Call watched = processes.size() > 1 && call.watchesProgress()
                 ? call.whileProgressing(() -> IoCounters.consumedBy(last))
@@ -287,7 +284,7 @@ public final class Exec {
      * @param line called on a dedicated thread
      */
     public Process follow(List<String> argv, Consumer<String> line) throws HostException {
-        try {
+        return Io.TERSE.get("cannot start " + argv.get(0), () -> {
             ProcessBuilder builder =
                     new ProcessBuilder(started.apply(argv)).redirectError(ProcessBuilder.Redirect.DISCARD);
             builder.environment().put("LC_ALL", "C");
@@ -300,22 +297,18 @@ public final class Exec {
                 }
             });
             return process;
-        } catch (IOException e) {
-            throw new HostException("cannot start " + argv.get(0) + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Starts a command whose input or output is too large for memory. */
     public Streaming stream(List<String> argv) throws HostException {
-        try {
+        return Io.TERSE.get("cannot start " + argv.get(0), () -> {
             ProcessBuilder builder = new ProcessBuilder(started.apply(argv));
             builder.environment().put("LC_ALL", "C");
             Process process = ProcessStarts.run(builder::start);
             return new Streaming(
                     String.join(" ", argv), process, read(process.getErrorStream(), process, CommandKind.ORDINARY));
-        } catch (IOException e) {
-            throw new HostException("cannot start " + argv.get(0) + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Finds an executable on the PATH, in the sbin directories, or at its absolute path. */

@@ -13,6 +13,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.ForwardingAdapter;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
@@ -82,15 +83,13 @@ public final class Faults {
             return;
         }
         String what = String.join(" ", words.subList(at, words.size()));
-        try {
+        Io.TYPED.run("cannot change " + file, () -> {
             if (lines.size() > 1) {
                 Files.write(file, lines.subList(1, lines.size()));
             } else {
                 Files.deleteIfExists(file);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot change " + file + ": " + e, e);
-        }
+        });
         if (what.equals("fail")) {
             throw new HostException("fault injected " + moment + " " + verb + " of " + kind);
         } else if (what.equals("die")) {

@@ -24,6 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.LunFiles;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
@@ -162,7 +163,7 @@ public final class AllocatedFiles implements LunFiles {
             Path mount = mountPoints.apply(group, lun.volume());
             Path file = mount.resolve(lun.path());
             Path folder = Objects.requireNonNullElse(file.getParent(), mount);
-            try {
+            Io.TYPED.run("cannot read the free space of " + folder, () -> {
                 Held.resolve(mount, lun.path());
                 long more = needed.merge(
                         lun.volume(), Math.max(0, lun.bytes() - (Files.exists(file) ? bytes(file) : 0)), Long::sum);
@@ -174,9 +175,7 @@ public final class AllocatedFiles implements LunFiles {
                             + lun.volume() + " has " + (free >> 20)
                             + " MiB free; free up space, or enlarge the volume with sfo cdp grow");
                 }
-            } catch (IOException e) {
-                throw new HostException("cannot read the free space of " + folder + ": " + e, e);
-            }
+            });
         }
     }
 
@@ -309,10 +308,6 @@ public final class AllocatedFiles implements LunFiles {
 
     /** The file's size, or -1 if it does not exist. */
     static long bytes(Path file) throws HostException {
-        try {
-            return Files.isRegularFile(file) ? Files.size(file) : -1;
-        } catch (IOException e) {
-            throw new HostException("cannot read " + file + ": " + e, e);
-        }
+        return Io.TYPED.get("cannot read " + file, () -> Files.isRegularFile(file) ? Files.size(file) : -1);
     }
 }

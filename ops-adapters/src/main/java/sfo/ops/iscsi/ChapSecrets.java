@@ -1,6 +1,5 @@
 package sfo.ops.iscsi;
 
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +14,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.SecretFile;
 
@@ -79,7 +79,7 @@ public final class ChapSecrets {
             Path file = folder.resolve(user);
             // This temporary name cannot collide with a secret's file, because no user name begins with a dot.
             Path fresh = folder.resolve(".new");
-            try {
+            Io.TYPED.run("cannot write " + file, () -> {
                 Files.createDirectories(folder);
                 Files.deleteIfExists(fresh);
                 try (FileChannel channel = FileChannel.open(
@@ -91,9 +91,7 @@ public final class ChapSecrets {
                 }
                 Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
                 Durable.sync(folder);
-            } catch (IOException e) {
-                throw new HostException("cannot write " + file + ": " + e, e);
-            }
+            });
         }
     }
 }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.server.RunFiles;
 import sfo.protocol.model.IscsiTarget;
@@ -81,13 +82,11 @@ final class LioReservations {
         Path file = files.get(serial);
         if (file != null) {
             Path link = linkOf(serial);
-            try {
+            Io.TYPED.run("cannot link " + link + " to " + file, () -> {
                 Files.createDirectories(link.resolveSibling(""));
                 Files.deleteIfExists(link);
                 Files.createSymbolicLink(link, file);
-            } catch (IOException e) {
-                throw new HostException("cannot link " + link + " to " + file + ": " + e, e);
-            }
+            });
         }
     }
 

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Poll;
 import sfo.ops.iscsi.ServedTarget.Disk;
@@ -420,26 +421,17 @@ final class LioTargets {
     }
 
     private static Path folder(Path folder) throws HostException {
-        try {
-            return Files.createDirectories(folder);
-        } catch (IOException e) {
-            throw new HostException("the kernel iSCSI server failed to create " + folder + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "the kernel iSCSI server failed to create " + folder, () -> Files.createDirectories(folder));
     }
 
     private static void link(Path in, Path to) throws HostException {
-        try {
-            Files.createSymbolicLink(in.resolve("it"), to);
-        } catch (IOException e) {
-            throw new HostException("the kernel iSCSI server failed to link " + to + " into " + in + ": " + e, e);
-        }
+        Io.TYPED.run(
+                "the kernel iSCSI server failed to link " + to + " into " + in,
+                () -> Files.createSymbolicLink(in.resolve("it"), to));
     }
 
     private static void delete(Path path) throws HostException {
-        try {
-            Files.deleteIfExists(path);
-        } catch (IOException e) {
-            throw new HostException("the kernel iSCSI server failed to remove " + path + ": " + e, e);
-        }
+        Io.TYPED.run("the kernel iSCSI server failed to remove " + path, () -> Files.deleteIfExists(path));
     }
 }

@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.model.Share;
 
@@ -42,7 +43,7 @@ public record LunDirectory(Zfs zfs, Path mount, String pool) {
 
     /** Keeps an existing directory. */
     public void create(Call call) throws HostException {
-        try {
+        Io.TYPED.run("cannot create " + path(), () -> {
             FileStore store = Files.getFileStore(mount);
             if (Files.notExists(path())) {
                 if (isZfs(store) && store.name().equals(pool)) {
@@ -57,9 +58,7 @@ public record LunDirectory(Zfs zfs, Path mount, String pool) {
                     directory.disableCopyOnWrite();
                 }
             }
-        } catch (IOException e) {
-            throw new HostException("cannot create " + path() + ": " + e, e);
-        }
+        });
     }
 
     boolean isDataset() throws IOException {

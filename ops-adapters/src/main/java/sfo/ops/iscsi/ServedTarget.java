@@ -2,7 +2,6 @@ package sfo.ops.iscsi;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.type.TypeReference;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,6 +15,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.server.ClientAddresses;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.IscsiTarget;
@@ -102,11 +102,9 @@ record ServedTarget(
 
     /** @param text the result of {@link #text}, from a checkpoint */
     static List<ServedTarget> read(String text) throws HostException {
-        try {
-            return Json.MAPPER.readValue(text, new TypeReference<List<ServedTarget>>() {});
-        } catch (IOException e) {
-            throw new HostException("cannot read the checkpoint of the iSCSI targets: " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot read the checkpoint of the iSCSI targets",
+                () -> Json.MAPPER.readValue(text, new TypeReference<List<ServedTarget>>() {}));
     }
 
     static Path file(IscsiTarget target, Lun lun, Map<String, String> mounts) throws HostException {

@@ -1,6 +1,5 @@
 package sfo.ops.linux;
 
-import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +10,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.CreatedDirectories;
@@ -44,7 +44,7 @@ record ImageSpaces(QemuMirror builtIn, DrbdMirror drbd, BiFunction<String, Strin
         Path directory = onDrbd ? drbd.imageDirectory(group) : builtIn.keptFolder(group, volume);
         Optional<Snapshots> images =
                 onDrbd ? drbd.snapshots(group, volume.name()) : builtIn.snapshots(group, volume.name());
-        try {
+        return Io.TERSE.get("cannot measure the free space in " + directory, () -> {
             Path existing = CreatedDirectories.nearest(directory);
             FileStore store = Files.getFileStore(existing);
             return new ImageSpace(
@@ -54,9 +54,7 @@ record ImageSpaces(QemuMirror builtIn, DrbdMirror drbd, BiFunction<String, Strin
                     Math.max(0, store.getUsableSpace() - SplitBrainCopy.ROOM_LEFT),
                     !onDrbd && !builtIn.backing(group, volume).isDevice() && WITH_CLONES.contains(store.type()),
                     images.isPresent() ? images.get().names(call) : List.of());
-        } catch (IOException e) {
-            throw new HostException("cannot measure the free space in " + directory + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Empty unless the volume is mounted here. */
@@ -64,7 +62,7 @@ record ImageSpaces(QemuMirror builtIn, DrbdMirror drbd, BiFunction<String, Strin
         if (Mounts.at(root).isEmpty()) {
             return Optional.empty();
         }
-        try {
+        return Io.TERSE.get("cannot measure the free space in " + root, () -> {
             FileStore store = Files.getFileStore(root);
             return Optional.of(new ImageSpace(
                     volume.name(),
@@ -74,8 +72,6 @@ record ImageSpaces(QemuMirror builtIn, DrbdMirror drbd, BiFunction<String, Strin
                     true,
                     List.of(),
                     store.getTotalSpace() - store.getUnallocatedSpace()));
-        } catch (IOException e) {
-            throw new HostException("cannot measure the free space in " + root + ": " + e.getMessage(), e);
-        }
+        });
     }
 }

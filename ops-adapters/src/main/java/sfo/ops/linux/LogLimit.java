@@ -1,12 +1,12 @@
 package sfo.ops.linux;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
@@ -27,11 +27,7 @@ public final class LogLimit {
     /** Replaces the process that an earlier agent started for this run directory. */
     public static void start(Exec exec, Path runDirectory) throws HostException {
         Path run = runDirectory.toAbsolutePath();
-        try {
-            Files.createDirectories(run);
-        } catch (IOException e) {
-            throw new HostException("cannot create " + run + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot create " + run, () -> Files.createDirectories(run));
         String literal = run.toString().replaceAll("[*?\\[\\\\]", "\\\\$0");
         List<String> argv = new ArrayList<>(
                 List.of(Bundled.LOG_LIMIT.path(), run.resolve("log-limit.pid").toString()));

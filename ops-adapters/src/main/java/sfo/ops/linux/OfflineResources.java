@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.iscsi.AllocatedFiles;
 import sfo.ops.iscsi.TargetChecks;
@@ -157,15 +158,13 @@ final class OfflineResources {
     }
 
     void withhold(Resource server, Set<String> names) throws HostException {
-        try {
+        Io.TYPED.run("cannot write " + file(server), () -> {
             if (names.isEmpty()) {
                 Files.deleteIfExists(file(server));
             } else {
                 Durable.write(file(server), String.join("\n", names).getBytes(StandardCharsets.UTF_8));
             }
-        } catch (IOException e) {
-            throw new HostException("cannot write " + file(server) + ": " + e, e);
-        }
+        });
     }
 
     private Path file(Resource server) {

@@ -1,7 +1,6 @@
 package sfo.ops.network;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +18,7 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.network.packet.Addresses;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
@@ -36,7 +36,7 @@ import sfo.protocol.plan.Resource.OpenInterface;
  *
  * <p>No route is needed if the address is on a spare NIC, or if the host reaches it through a router or another NIC.
  */
-final class HostLink {
+record HostLink(Ip ip, Namespace host) {
     private static final Pattern NAME = Pattern.compile("sfo\\d-\\p{XDigit}{8}");
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
@@ -60,14 +60,6 @@ final class HostLink {
      * @param routed whether the host already uses the link, with that source
      */
     private record Target(InetAddress address, InetAddress source, String table, boolean routed) {}
-
-    private final Ip ip;
-    private final Namespace host;
-
-    HostLink(Ip ip, Namespace host) {
-        this.ip = ip;
-        this.host = host;
-    }
 
     /**
      * The device's name on the host. It uses a checksum of the group's name, because device names are limited to 15
@@ -217,12 +209,10 @@ final class HostLink {
      * other hosts.
      */
     private static String mac(String name, Ip.Link nic) throws HostException {
-        try {
-            return Addresses.localMac(Files.readString(BOOT_ID) + name + nic.mac())
-                    .value();
-        } catch (IOException e) {
-            throw new HostException("cannot read " + BOOT_ID + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot read " + BOOT_ID,
+                () -> Addresses.localMac(Files.readString(BOOT_ID) + name + nic.mac())
+                        .value());
     }
 
     private static String neighbour(InetAddress address, String mac, String device) {

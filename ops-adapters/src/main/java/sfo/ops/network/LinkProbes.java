@@ -1,6 +1,5 @@
 package sfo.ops.network;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.LifeProbe;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Fault;
@@ -142,16 +142,14 @@ public final class LinkProbes {
 
     /** The NIC's receive counter; negative if the NIC is not listed. */
     static long received(String device) throws HostException {
-        try {
-            return Files.readAllLines(Path.of("/proc/thread-self/net/dev"), StandardCharsets.ISO_8859_1).stream()
-                    .filter(line -> line.contains(device))
-                    .map(line -> line.strip().split("[: ]+", -1))
-                    .filter(fields -> fields[0].equals(device))
-                    .mapToLong(fields -> Long.parseLong(fields[2]))
-                    .findFirst()
-                    .orElse(-1);
-        } catch (IOException e) {
-            throw new HostException("cannot read the counters of NIC " + device + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot read the counters of NIC " + device,
+                () -> Files.readAllLines(Path.of("/proc/thread-self/net/dev"), StandardCharsets.ISO_8859_1).stream()
+                        .filter(line -> line.contains(device))
+                        .map(line -> line.strip().split("[: ]+", -1))
+                        .filter(fields -> fields[0].equals(device))
+                        .mapToLong(fields -> Long.parseLong(fields[2]))
+                        .findFirst()
+                        .orElse(-1));
     }
 }

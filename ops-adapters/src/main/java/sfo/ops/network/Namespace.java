@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.DaemonThreads;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.libc.Libc;
@@ -103,12 +104,8 @@ public record Namespace(Optional<String> name) {
 
     /** The processes in this namespace, except the agent. */
     public List<ProcessHandle> processes() throws HostException {
-        String link;
-        try {
-            link = "net:[" + Files.getAttribute(path(), "unix:ino") + "]";
-        } catch (IOException e) {
-            throw new HostException("cannot read " + path() + ": " + e.getMessage(), e);
-        }
+        String link =
+                Io.TERSE.get("cannot read " + path(), () -> "net:[" + Files.getAttribute(path(), "unix:ino") + "]");
         return ProcFs.processes(process ->
                         ProcFs.target(process.resolve("ns/net")).toString().equals(link))
                 .stream()

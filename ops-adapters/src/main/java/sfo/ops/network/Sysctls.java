@@ -1,6 +1,5 @@
 package sfo.ops.network;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +9,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 
 /** Kernel settings of a device ({@code ipv4/NAME} and {@code ipv6/NAME}), read and written inside its namespace. */
 final class Sysctls {
@@ -79,13 +79,11 @@ final class Sysctls {
     }
 
     private static void write(Path file, String value) throws HostException {
-        try {
+        Io.TERSE.run("cannot write \"" + value + "\" to " + file, () -> {
             if (!Files.readString(file, StandardCharsets.US_ASCII).strip().equals(value)) {
                 Files.writeString(file, value, StandardCharsets.US_ASCII);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot write \"" + value + "\" to " + file + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     private static Path file(String device, String key) {

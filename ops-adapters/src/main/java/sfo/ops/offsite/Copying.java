@@ -1,6 +1,5 @@
 package sfo.ops.offsite;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,6 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.listing.Entry;
 import sfo.ops.path.Held;
@@ -59,7 +59,7 @@ public final class Copying {
     Path source(String group, AutoService service) throws HostException {
         Path root = place.root(group, service.volume());
         Path folder = root.resolve(service.path());
-        try {
+        return Io.TERSE.get("cannot access " + folder, () -> {
             if (!Files.isDirectory(folder)) {
                 throw new HostException("path \"" + service.path() + "\": expected a directory on volume "
                         + service.volume() + "; the directory does not exist");
@@ -70,9 +70,7 @@ public final class Copying {
             }
             Held.resolve(root, service.path());
             return folder;
-        } catch (IOException e) {
-            throw new HostException("cannot access " + folder + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /**
@@ -89,7 +87,7 @@ public final class Copying {
             return;
         }
         Path folder = Path.of(to.text());
-        try {
+        Io.TERSE.run("cannot access " + folder, () -> {
             if (!Files.isDirectory(folder)) {
                 throw new HostException("destination " + folder
                         + " is not a directory on this appliance; mount or create it on each appliance");
@@ -99,21 +97,17 @@ public final class Copying {
             if (real.startsWith(root) || source.toRealPath().startsWith(real)) {
                 throw new HostException("destination " + folder + ": expected a directory outside the volume");
             }
-        } catch (IOException e) {
-            throw new HostException("cannot access " + folder + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     SourceTree tree(String group, AutoService service, Call call) throws HostException {
         Path source = source(group, service);
         Optional<SnapshotVolume> volume = place.snapshots(group, service.volume());
-        try {
+        return Io.TERSE.get("cannot resolve " + source, () -> {
             Path directory = Held.resolve(place.root(group, service.volume()), service.path());
             return new SourceTree(
                     directory.toString(), volume.isPresent() ? volume.get().children(call) : List.of());
-        } catch (IOException e) {
-            throw new HostException("cannot resolve " + source + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Reads a volume, from the root of its snapshot if there is one. */
@@ -189,12 +183,13 @@ public final class Copying {
     Source source(String group, AutoService service, Optional<Path> snapshot, Call call) throws HostException {
         SourceTree tree = tree(group, service, call);
         Path root = snapshot.isPresent() ? snapshot.get().resolve(tree.directory()) : source(group, service);
-        try {
-            Held.exactly(snapshot.orElse(place.root(group, service.volume())), Path.of(tree.directory()), entry -> {})
-                    .close();
-        } catch (IOException e) {
-            throw new HostException("cannot read " + root + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run(
+                "cannot read " + root,
+                () -> Held.exactly(
+                                snapshot.orElse(place.root(group, service.volume())),
+                                Path.of(tree.directory()),
+                                entry -> {})
+                        .close());
         return new Source(
                 root,
                 tree,

@@ -1,9 +1,9 @@
 package sfo.ops.offsite;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.server.RunFiles;
 
 /** A temporary directory that only its owner can read. */
@@ -16,11 +16,9 @@ public record ScratchDirectory(Path path) implements AutoCloseable {
     }
 
     public static ScratchDirectory create() throws HostException {
-        try {
-            return new ScratchDirectory(Files.createTempDirectory("sfo-copy-"));
-        } catch (IOException e) {
-            throw new HostException("cannot create a temporary directory: " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot create a temporary directory",
+                () -> new ScratchDirectory(Files.createTempDirectory("sfo-copy-")));
     }
 
     @Override

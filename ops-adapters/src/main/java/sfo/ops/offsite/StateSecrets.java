@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.ReadLock;
 import sfo.ops.server.RunFiles;
 
@@ -49,13 +50,11 @@ public final class StateSecrets {
                 Path path = from.relativize(file);
                 if (NEEDED.matcher(path.toString()).matches() && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
                     RunFiles.folder(to.resolve(directory), directory.equals("state") ? "rwxr-xr-x" : "rwx------");
-                    try {
-                        Files.setPosixFilePermissions(
-                                Files.write(to.resolve(path), read(file)),
-                                PosixFilePermissions.fromString("rw-------"));
-                    } catch (IOException e) {
-                        throw new HostException("cannot copy " + file + ": " + e, e);
-                    }
+                    Io.TYPED.run(
+                            "cannot copy " + file,
+                            () -> Files.setPosixFilePermissions(
+                                    Files.write(to.resolve(path), read(file)),
+                                    PosixFilePermissions.fromString("rw-------")));
                 }
             }
         }

@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
@@ -44,11 +45,7 @@ public final class Tiering {
     }
 
     private static Path directory(Path root, AutoService service) throws HostException {
-        try {
-            return Held.resolve(root, service.path());
-        } catch (IOException e) {
-            throw new HostException("path \"" + service.path() + "\": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get("path \"" + service.path() + "\"", () -> Held.resolve(root, service.path()));
     }
 
     public List<Seen> candidates(String group, AutoService service, Predicate<Seen> fits, int most, Call call)
@@ -139,7 +136,7 @@ public final class Tiering {
         List<Path> sides = place.sides(group, service.volume());
         Path root = place.root(group, service.volume());
         Path directory = Tree.TOP.resolve(directory(root, service));
-        try {
+        return Io.TYPED.get("cannot move the files of " + service.name(), () -> {
             List<Seen> moved = guard.confined(
                     group, service.volume(), root, call, view -> move(new Tree(view), directory, service, files, call));
             for (Path replica : sides.subList(1, sides.size())) {
@@ -148,9 +145,7 @@ public final class Tiering {
                 }
             }
             return new Moved(moved.size(), moved.stream().mapToLong(Seen::bytes).sum(), files.size() - moved.size());
-        } catch (IOException e) {
-            throw new HostException("cannot move the files of " + service.name() + ": " + e, e);
-        }
+        });
     }
 
     private List<Seen> move(Tree live, Path directory, AutoService service, List<Seen> files, Call call)

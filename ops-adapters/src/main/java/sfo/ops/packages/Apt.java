@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 
 /** Queries, installs and removes Debian packages. */
@@ -93,7 +94,7 @@ public final class Apt {
     /** The installed packages that the host uses for its own servers and storage, each with the reason. */
     public Map<String, String> usedByHost(Installed installed) throws HostException {
         Map<String, String> used = new TreeMap<>(services.running(installed.all()));
-        try {
+        Io.TYPED.run("cannot find out which storage the host uses", () -> {
             List<String> mounts = Files.readAllLines(root.resolve("proc/mounts"), StandardCharsets.ISO_8859_1);
             Map.of("xfs", "xfsprogs", "btrfs", "btrfs-progs", "zfs", "zfsutils-linux")
                     .forEach((type, owner) -> {
@@ -107,9 +108,7 @@ public final class Apt {
             if (hasEntry("sys/block", "drbd")) {
                 used.put("drbd-utils", "the host has a DRBD device");
             }
-        } catch (IOException e) {
-            throw new HostException("cannot find out which storage the host uses: " + e, e);
-        }
+        });
         return used;
     }
 

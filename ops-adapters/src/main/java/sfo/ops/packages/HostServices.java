@@ -1,6 +1,5 @@
 package sfo.ops.packages;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -17,6 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 
 /** The host-wide servers that Debian starts when their package is installed. A group runs its own instances instead. */
@@ -63,14 +63,12 @@ final class HostServices {
      * @return the environment entry that apt needs
      */
     String blockStart(Set<String> installed) throws HostException {
-        try {
+        Io.TYPED.run("cannot write " + policy, () -> {
             if (!Files.exists(policy, LinkOption.NOFOLLOW_LINKS)) {
                 Files.writeString(policy, POLICY, StandardOpenOption.CREATE_NEW);
                 Files.setPosixFilePermissions(policy, PosixFilePermissions.fromString("rwxr-xr-x"));
             }
-        } catch (IOException e) {
-            throw new HostException("cannot write " + policy + ": " + e, e);
-        }
+        });
         return SERVICES.stream()
                 .filter(service -> !installed.contains(service.owner()))
                 .flatMap(service -> Stream.concat(Stream.of(service.script()), service.units().stream()))
@@ -78,14 +76,12 @@ final class HostServices {
     }
 
     void unblockStart() throws HostException {
-        try {
+        Io.TYPED.run("cannot remove " + policy, () -> {
             if (Files.isRegularFile(policy, LinkOption.NOFOLLOW_LINKS)
                     && Files.readString(policy, StandardCharsets.ISO_8859_1).equals(POLICY)) {
                 Files.delete(policy);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + policy + ": " + e, e);
-        }
+        });
     }
 
     /** Stops and disables the servers of these packages, and returns their names. Continues after a failure. */

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
@@ -29,7 +30,7 @@ record DeletedLun(Exec exec, LunFile file) {
      *
      * @param stop ends all writes to the file
      */
-    FileId save(FileId.Open source, Worker.Task stop) throws HostException, IOException {
+    FileId save(FileId.Open source, Io.Task stop) throws HostException, IOException {
         Call call = Call.within(Duration.ofDays(1));
         String from = source.path().toString();
         file.unlink();

@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Restores;
 import sfo.ops.api.Restores.LunVersion;
 import sfo.ops.exec.Exec;
@@ -223,37 +224,34 @@ public final class RestoreGuards implements Restores, AutoCloseable {
 
     @Override
     public void requireResolved(String group, IscsiTarget target) throws HostException {
-        try {
+        Io.TYPED.run("cannot inspect the files of target " + target.name(), () -> {
             List<Reason> open = replacedLuns(group, List.of(target), state -> true);
             if (!open.isEmpty()) {
                 throw new HostException(
                         open.get(0).text() + " First, " + open.get(0).mend());
             }
-        } catch (IOException e) {
-            throw new HostException("cannot inspect the files of target " + target.name() + ": " + e, e);
-        }
+        });
     }
 
     @Override
     public String resolveLun(String group, Lun lun, LunVersion version, Call call) throws HostException {
         ServedLuns served = luns(group);
         probeUntil(group, served::knowsServer, "waiting for the iSCSI server", call);
-        try {
-            return "LUN " + lun.number() + " serves the " + (version == LunVersion.ORIGINAL ? "original" : "restored")
-                    + " file"
-                    + served.resolve(file(group, lun), lun, version, call)
-                            .map(kept -> "; the other version is kept until you delete it: " + kept)
-                            .orElse("");
-        } catch (IOException e) {
-            throw new HostException("cannot inspect the file of LUN " + lun.number() + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot inspect the file of LUN " + lun.number(),
+                () -> "LUN " + lun.number() + " serves the "
+                        + (version == LunVersion.ORIGINAL ? "original" : "restored")
+                        + " file"
+                        + served.resolve(file(group, lun), lun, version, call)
+                                .map(kept -> "; the other version is kept until you delete it: " + kept)
+                                .orElse(""));
     }
 
     @Override
     public String reopenShares(String group, Call call) throws HostException {
         List<OpenedPaths> restarting = new ArrayList<>();
         Set<String> originals = new TreeSet<>();
-        try {
+        Io.TYPED.run("cannot inspect the shares of group " + group, () -> {
             for (Share.Protocol protocol : Share.Protocol.values()) {
                 OpenedPaths opened = opened(group, protocol);
                 Collection<Path> moved = opened.moved().values();
@@ -263,9 +261,7 @@ public final class RestoreGuards implements Restores, AutoCloseable {
                     restarting.add(opened);
                 }
             }
-        } catch (IOException e) {
-            throw new HostException("cannot inspect the shares of group " + group + ": " + e, e);
-        }
+        });
         probeUntil(
                 group, () -> restarting.stream().noneMatch(OpenedPaths::isRestarting), "restarting the servers", call);
         return restarting.isEmpty()

@@ -12,6 +12,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.ForwardingAdapter;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
@@ -34,11 +35,9 @@ record ShareGuard<R extends Resource>(Adapter<R> inner, GroupServers servers) im
     }
 
     private boolean needsRestart(R resource) throws HostException {
-        try {
-            return opened(resource).needsRestart();
-        } catch (IOException e) {
-            throw new HostException("cannot inspect the files of " + resource.title() + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot inspect the files of " + resource.title(),
+                () -> opened(resource).needsRestart());
     }
 
     @Override
@@ -121,11 +120,7 @@ record ShareGuard<R extends Resource>(Adapter<R> inner, GroupServers servers) im
                 paths.addAll(HiddenDirectories.of(nfs));
             }
         }
-        try {
-            opened.record(paths);
-        } catch (IOException e) {
-            throw new HostException("cannot record the files of " + resource.title() + ": " + e, e);
-        }
+        Io.TYPED.run("cannot record the files of " + resource.title(), () -> opened.record(paths));
     }
 
     private static void addShares(List<Share> shares, Map<String, String> mounts, List<Path> paths)

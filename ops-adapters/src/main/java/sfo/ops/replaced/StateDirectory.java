@@ -10,6 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.ClaimFile;
@@ -34,10 +35,10 @@ final class StateDirectory {
     private final DirectoryEvents events;
     private final Worker worker;
     private final StateCopy copy;
-    private final Worker.Task afterCheck;
+    private final Io.Task afterCheck;
 
     /** @param home a directory that is cleared at boot */
-    StateDirectory(Exec exec, DirectoryEvents events, Path point, Path home, Worker.Task afterCheck) {
+    StateDirectory(Exec exec, DirectoryEvents events, Path point, Path home, Io.Task afterCheck) {
         this.point = point;
         this.home = home;
         this.served = home.resolve("served.json");

@@ -13,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 
 /** Runs one guard's tasks in order on a separate thread, so that callers can time out if the volume hangs. */
 final class Worker {
@@ -23,18 +24,14 @@ final class Worker {
      */
     private static final Duration DELAY = Duration.ofMillis(100);
 
-    interface Task {
-        void run() throws HostException, IOException;
-    }
-
     private final String subject;
-    private final Task check;
+    private final Io.Task check;
     private final ScheduledThreadPoolExecutor executor;
     private final AtomicBoolean due = new AtomicBoolean();
     private String lastError = "";
 
     /** @param check what {@link #wake} runs */
-    Worker(String subject, Task check) {
+    Worker(String subject, Io.Task check) {
         this.subject = subject;
         this.check = check;
         executor = new ScheduledThreadPoolExecutor(
@@ -62,7 +59,7 @@ final class Worker {
         }
     }
 
-    void run(Task task, Call call) throws HostException {
+    void run(Io.Task task, Call call) throws HostException {
         get(
                 () -> {
                     task.run();
@@ -72,7 +69,7 @@ final class Worker {
     }
 
     /** Runs work that must not prevent a group from being served or released. A failure is only logged. */
-    void attempt(Task task, Call call) {
+    void attempt(Io.Task task, Call call) {
         try {
             run(task, call);
         } catch (HostException e) {

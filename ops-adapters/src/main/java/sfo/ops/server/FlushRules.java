@@ -1,6 +1,5 @@
 package sfo.ops.server;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -11,6 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.ServerConfig.Libraries;
@@ -100,12 +100,10 @@ public record FlushRules(List<String> exempt, List<String> strict) {
      */
     private static Path resolved(Path directory) throws HostException {
         Path parent = directory.getParent();
-        try {
-            return parent == null || Files.exists(directory)
-                    ? directory.toRealPath()
-                    : resolved(parent).resolve(directory.getFileName());
-        } catch (IOException e) {
-            throw new HostException("cannot resolve " + directory + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot resolve " + directory,
+                () -> parent == null || Files.exists(directory)
+                        ? directory.toRealPath()
+                        : resolved(parent).resolve(directory.getFileName()));
     }
 }

@@ -27,6 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
@@ -171,12 +172,10 @@ public final class GroupServers {
     /** Wraps a command to run in the group's network namespace and a private mount namespace; see {@link #start}. */
     public List<String> inView(Server server, List<String> command, List<Path> keep) throws HostException {
         requireNamespace(server);
-        try {
+        Io.TERSE.run("cannot create " + server.file("run"), () -> {
             Files.createDirectories(server.file("run"));
             Files.deleteIfExists(server.file(BEGUN));
-        } catch (IOException e) {
-            throw new HostException("cannot create " + server.file("run") + ": " + e.getMessage(), e);
-        }
+        });
         List<String> argv = new ArrayList<>(inside(server.group(), List.of()));
         argv.addAll(List.of("unshare", "--mount", "--propagation", "slave", "/bin/sh"));
         List<Path> keeps = visibleDirectories(server, keep);

@@ -1,6 +1,5 @@
 package sfo.ops.server;
 
-import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -15,6 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.network.Namespace;
 
 /**
@@ -47,11 +47,7 @@ final class OwnName {
     }
 
     private static boolean leadsIntoRun(Path file) throws HostException {
-        try {
-            return file.toRealPath().startsWith("/run");
-        } catch (IOException e) {
-            throw new HostException("cannot resolve " + file + ": " + e, e);
-        }
+        return Io.TYPED.get("cannot resolve " + file, () -> file.toRealPath().startsWith("/run"));
     }
 
     private static boolean hasIpv4() throws SocketException {

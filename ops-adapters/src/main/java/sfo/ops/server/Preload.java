@@ -10,6 +10,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.ReplacedCode;
@@ -109,11 +110,7 @@ public enum Preload {
 
     private static void unpack(Source source, Server server, String name) throws HostException {
         Path copy = server.file(name);
-        try {
-            Files.write(copy, source.read(name));
-        } catch (IOException e) {
-            throw new HostException("cannot write " + copy + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot write " + copy, () -> Files.write(copy, source.read(name)));
     }
 
     /**

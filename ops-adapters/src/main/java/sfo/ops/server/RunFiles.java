@@ -13,20 +13,19 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 
 /** The runtime files of a server. They are replaced atomically and removed when the server stops. */
 public final class RunFiles {
     private RunFiles() {}
 
     public static void write(Path file, String text) throws HostException {
-        try {
+        Io.TERSE.run("cannot write " + file, () -> {
             Files.createDirectories(file.getParent());
             Path fresh = file.resolveSibling(file.getFileName() + ".new");
             Files.writeString(fresh, text);
             Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
-        } catch (IOException e) {
-            throw new HostException("cannot write " + file + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Reads a file, tolerating invalid UTF-8; empty if it does not exist. */
@@ -52,12 +51,10 @@ public final class RunFiles {
     }
 
     public static void folder(Path folder, String mode) throws HostException {
-        try {
+        Io.TERSE.run("cannot create " + folder, () -> {
             Files.createDirectories(folder);
             Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString(mode));
-        } catch (IOException e) {
-            throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     public static void delete(Path folder) throws HostException {

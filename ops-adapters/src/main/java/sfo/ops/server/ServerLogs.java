@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Poll;
 
 /** Reads a server's logs. They are removed when the server is stopped. */
@@ -53,11 +54,9 @@ public final class ServerLogs {
      */
     public static String mark(Path log) throws HostException {
         String mark = "sfo: request " + UUID.randomUUID() + "\n";
-        try {
-            Files.writeString(log, mark, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            throw new HostException("cannot write " + log + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run(
+                "cannot write " + log,
+                () -> Files.writeString(log, mark, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
         return mark;
     }
 

@@ -1,6 +1,5 @@
 package sfo.ops.server;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.ShellWord;
@@ -38,12 +38,8 @@ public final class ShareDirectories {
         for (Share share : shares) {
             Path folder = of(share, mounts);
             if (share.path().isEmpty() && !Files.exists(folder)) {
-                try {
-                    Files.createDirectory(folder);
-                } catch (IOException e) {
-                    throw new HostException(
-                            "cannot create " + folder + " for share " + share.name() + ": " + e.getMessage(), e);
-                }
+                Io.TERSE.run(
+                        "cannot create " + folder + " for share " + share.name(), () -> Files.createDirectory(folder));
             }
             if (!Files.isDirectory(folder)) {
                 throw new HostException("share " + share.name() + ": " + folder

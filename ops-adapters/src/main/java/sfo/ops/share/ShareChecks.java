@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.path.Held;
 import sfo.ops.server.ShareDirectories;
 import sfo.ops.share.nfs.KernelExports;
@@ -56,7 +57,7 @@ public final class ShareChecks {
     /** A client may have made the link. The agent's records include password hashes and the servers' state. */
     private static void requireNoLinkToRecords(Share share, Map<String, String> mounts) throws HostException {
         Path directory = ShareDirectories.of(share, mounts);
-        try {
+        Io.TYPED.run("share " + share.name() + ": " + directory + " cannot be read", () -> {
             Path real = directory.toRealPath();
             Path root =
                     Path.of(Objects.requireNonNull(mounts.get(share.volume()))).toRealPath();
@@ -65,9 +66,7 @@ public final class ShareChecks {
                 throw new HostException("share " + share.name() + ": " + directory + " is a symbolic link to " + real
                         + ", which contains the agent's records; share another directory");
             }
-        } catch (IOException e) {
-            throw new HostException("share " + share.name() + ": " + directory + " cannot be read: " + e, e);
-        }
+        });
     }
 
     /** What is wrong with the directory of a share whose volume is mounted. */

@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.TakenAway;
 import sfo.ops.api.VolumeSnapshots;
@@ -300,16 +301,14 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     public List<SnapshotView> list(String group, Volume volume, Call call) throws HostException {
         Catalog catalog = catalog(group, volume.name());
         List<SnapshotView> views = new ArrayList<>();
-        try {
+        Io.TYPED.run("cannot list the snapshots of volume " + volume.name(), () -> {
             for (String id : catalog.ids(call)) {
                 // Hide the snapshots that replication takes, because operators must not use them.
                 if (volume.dataset().isEmpty() || !id.startsWith(SnapshotName.RESERVED)) {
                     views.add(catalog.view(id, self, call));
                 }
             }
-        } catch (IOException e) {
-            throw new HostException("cannot list the snapshots of volume " + volume.name() + ": " + e, e);
-        }
+        });
         views.sort(Comparator.comparing(SnapshotView::takenAt));
         return views;
     }
@@ -320,13 +319,11 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         List<SnapshotView> views = list(group, volume, call);
         Call measuring = call.atMost(call.left().dividedBy(2));
         Map<String, String> undone = new HashMap<>();
-        try {
+        Io.TYPED.run("cannot read the restores of volume " + volume.name(), () -> {
             for (RestoreState state : catalog.isServed() ? catalog.log().all() : List.<RestoreState>of()) {
                 state.undo().ifPresent(id -> undone.put(id, state.request().to()));
             }
-        } catch (IOException e) {
-            throw new HostException("cannot read the restores of volume " + volume.name() + ": " + e, e);
-        }
+        });
         return views.stream()
                 .map(view -> view.withDetails(
                         space(catalog).of(view.id(), measuring), Optional.ofNullable(undone.get(view.id()))))
@@ -430,11 +427,9 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
 
     @Override
     public byte[] readPart(ImagePartRequest request) throws HostException {
-        try {
-            return sender(catalog(request.group(), request.volume())).read(request);
-        } catch (IOException e) {
-            throw new HostException("cannot read snapshot " + request.id() + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot read snapshot " + request.id(),
+                () -> sender(catalog(request.group(), request.volume())).read(request));
     }
 
     @Override
@@ -527,12 +522,10 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     @Override
     public List<Views.SagaView> history(String group, String volume) throws HostException {
         Catalog catalog = catalog(group, volume);
-        try {
-            return catalog.isServed()
-                    ? catalog.log().all().stream().map(RestoreState::view).toList()
-                    : List.of();
-        } catch (IOException e) {
-            throw new HostException("cannot read the restores of volume " + volume + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot read the restores of volume " + volume,
+                () -> catalog.isServed()
+                        ? catalog.log().all().stream().map(RestoreState::view).toList()
+                        : List.of());
     }
 }

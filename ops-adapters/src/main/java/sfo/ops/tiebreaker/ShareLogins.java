@@ -1,6 +1,5 @@
 package sfo.ops.tiebreaker;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -11,6 +10,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.SecretFile;
 import sfo.protocol.model.Tiebreaker;
@@ -60,24 +60,20 @@ public record ShareLogins(Path directory) {
     }
 
     public void store(Tiebreaker share, Login login) throws HostException {
-        try {
+        Io.TYPED.run("cannot store the credentials in " + directory, () -> {
             Files.createDirectories(directory);
             SecretFile.write(
                     directory.resolve(share.id()),
                     "username=" + login.user() + "\ndomain=" + login.domain() + "\npassword=" + login.password()
                             + "\n");
-        } catch (IOException e) {
-            throw new HostException("cannot store the credentials in " + directory + ": " + e, e);
-        }
+        });
     }
 
     public void forget(Tiebreaker share) throws HostException {
-        try {
+        Io.TYPED.run("cannot remove the credentials from " + directory, () -> {
             if (Files.isDirectory(directory)) {
                 Durable.delete(directory.resolve(share.id()));
             }
-        } catch (IOException e) {
-            throw new HostException("cannot remove the credentials from " + directory + ": " + e, e);
-        }
+        });
     }
 }

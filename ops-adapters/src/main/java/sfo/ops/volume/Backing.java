@@ -20,6 +20,7 @@ import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
@@ -86,11 +87,8 @@ public record Backing(Path path, Volume volume) {
 
     /** Whether the file exists and is not entirely sparse. */
     public boolean hasData() throws HostException {
-        try {
-            return Files.exists(path) && Native.nextData(path, 0) != Long.MAX_VALUE;
-        } catch (IOException e) {
-            throw new HostException("cannot read " + path + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot read " + path, () -> Files.exists(path) && Native.nextData(path, 0) != Long.MAX_VALUE);
     }
 
     /** The size of the file or device, which may exceed that of the volume. */
@@ -122,7 +120,7 @@ public record Backing(Path path, Volume volume) {
         if (isDevice()) {
             return;
         }
-        try {
+        Io.TERSE.run("cannot create " + path, () -> {
             Path folder = path.toAbsolutePath().getParent();
             if (folder == null) {
                 throw new IOException("the path has no parent directory");
@@ -134,22 +132,18 @@ public record Backing(Path path, Volume volume) {
                 file.getFD().sync();
             }
             Durable.sync(folder);
-        } catch (IOException e) {
-            throw new HostException("cannot create " + path + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Closes the file and its split-brain copies, which earlier releases created readable for everyone. */
     public void closeToOthers() throws HostException {
         if (Files.isRegularFile(path)) {
-            try {
+            Io.TYPED.run("cannot close " + path + " to local accounts", () -> {
                 closeToOthers(path);
                 for (Path copy : SplitBrainCopy.in(path.toAbsolutePath().resolveSibling(""), volume.name())) {
                     closeToOthers(copy);
                 }
-            } catch (IOException e) {
-                throw new HostException("cannot close " + path + " to local accounts: " + e, e);
-            }
+            });
         }
     }
 
@@ -163,13 +157,11 @@ public record Backing(Path path, Volume volume) {
 
     /** Removes a file; a device stays as it is. */
     public void remove() throws HostException {
-        try {
+        Io.TERSE.run("cannot remove " + path, () -> {
             if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
                 Durable.delete(path);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + path + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Throws unless the backing exists and nothing else is using it. */
@@ -195,11 +187,9 @@ public record Backing(Path path, Volume volume) {
 
     /** Whether the device is claimed exclusively, or the file is mounted or has a writable loop device. */
     public boolean isUsed() throws HostException {
-        try {
-            return isDevice() ? Native.isUsed(path) : !Mounts.of(path).isEmpty() || hasWritableLoop();
-        } catch (IOException e) {
-            throw new HostException("cannot determine what is using " + path + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot determine what is using " + path,
+                () -> isDevice() ? Native.isUsed(path) : !Mounts.of(path).isEmpty() || hasWritableLoop());
     }
 
     public boolean hasWritableLoop() throws HostException {
@@ -214,11 +204,7 @@ public record Backing(Path path, Volume volume) {
     }
 
     private Path realPath() throws HostException {
-        try {
-            return path.toRealPath();
-        } catch (IOException e) {
-            throw new HostException("cannot resolve " + path + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get("cannot resolve " + path, path::toRealPath);
     }
 
     /** Implements {@link Mirror#sums}, with direct I/O if the file system supports it. */

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.fs.LoopDevices;
@@ -17,7 +18,7 @@ public final class DeviceUsers {
 
     /** Describes the first use of the device that is found, and how to end it. Empty if the device is unused. */
     public static Optional<String> of(Path device) throws HostException {
-        try {
+        return Io.TERSE.get("cannot determine what is using " + device, () -> {
             Path real = device.toRealPath();
             for (Mounts.Mount mount : Mounts.all()) {
                 if (mount.source().equals(real.toString()) || mount.file().equals(Optional.of(real.toString()))) {
@@ -32,9 +33,7 @@ public final class DeviceUsers {
                 return Optional.of("a mount, RAID array, device-mapper device or program holds it; see: lsblk " + real);
             }
             return process(real).map(name -> "it is open in " + name + "; stop that process");
-        } catch (IOException e) {
-            throw new HostException("cannot determine what is using " + device + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /**

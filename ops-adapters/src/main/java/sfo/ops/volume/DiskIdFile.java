@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 
 /** The identity of a shared disk or DRBD backing device, stored as {@code VOLUME.disk-id} beside the mirror record. */
@@ -43,20 +44,17 @@ public record DiskIdFile(Path path) {
     }
 
     public void write(Id id) throws HostException {
-        try {
-            Durable.write(path, ("UUID=" + id.uuid() + "\nWWID=" + id.wwid() + "\n").getBytes(StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            throw new HostException("cannot write " + path + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run(
+                "cannot write " + path,
+                () -> Durable.write(
+                        path, ("UUID=" + id.uuid() + "\nWWID=" + id.wwid() + "\n").getBytes(StandardCharsets.UTF_8)));
     }
 
     public void delete() throws HostException {
-        try {
+        Io.TERSE.run("cannot remove " + path, () -> {
             if (Files.exists(path)) {
                 Durable.delete(path);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + path + ": " + e.getMessage(), e);
-        }
+        });
     }
 }

@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
@@ -62,7 +63,7 @@ public final class SplitBrainCopy {
     public static SplitBrainCopy begin(Exec exec, Backing backing, Path folder, MirrorRecord of, Call call)
             throws HostException {
         SplitBrainCopy kept = new SplitBrainCopy(backing, folder, of);
-        try {
+        Io.TERSE.run("cannot save a split-brain copy of " + backing.path() + " in " + folder, () -> {
             Files.createDirectories(folder);
             if (Files.exists(kept.waiver())) {
                 LOG.warn("Saving no split-brain copy of {}, because {} exists", backing.path(), kept.waiver());
@@ -70,10 +71,7 @@ public final class SplitBrainCopy {
                 kept.needRoom(exec, call);
                 kept.thread.start();
             }
-        } catch (IOException e) {
-            throw new HostException(
-                    "cannot save a split-brain copy of " + backing.path() + " in " + folder + ": " + e.getMessage(), e);
-        }
+        });
         return kept;
     }
 

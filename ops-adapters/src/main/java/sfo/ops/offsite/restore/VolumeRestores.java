@@ -1,6 +1,5 @@
 package sfo.ops.offsite.restore;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -12,6 +11,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.autoservice.VolumeServices;
@@ -215,11 +215,9 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
         }
         for (Lun lun : luns) {
             if (!volume.hasPool() && lunBytes(group.name(), lun) > 0) {
-                try {
-                    SparseFile.allocate(root.resolve(lun.path()).toRealPath());
-                } catch (IOException e) {
-                    throw new HostException("cannot allocate " + lun.path() + ": " + e, e);
-                }
+                Io.TYPED.run(
+                        "cannot allocate " + lun.path(),
+                        () -> SparseFile.allocate(root.resolve(lun.path()).toRealPath()));
             }
         }
         for (Volume each : group.volumes()) {
@@ -240,11 +238,11 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
     public long lunBytes(String group, Lun lun) throws HostException {
         Path root = place.root(group, lun.volume());
         Path file = root.resolve(lun.path());
-        try {
-            return Files.isRegularFile(file) && file.toRealPath().startsWith(root.toRealPath()) ? Files.size(file) : 0;
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + file + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot inspect " + file,
+                () -> Files.isRegularFile(file) && file.toRealPath().startsWith(root.toRealPath())
+                        ? Files.size(file)
+                        : 0);
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Tools;
@@ -80,7 +81,7 @@ final class StatusMonitor {
         Path current = directory.resolve("current");
         Path monitored = current.resolve("sm");
         Path previous = directory.resolve(PREVIOUS);
-        try {
+        Io.TYPED.run("cannot prepare the NFSv3 lock records in " + directory, () -> {
             for (Path needed : List.of(monitored, current.resolve("sm.bak"), previous)) {
                 Files.createDirectories(needed);
             }
@@ -97,9 +98,7 @@ final class StatusMonitor {
             for (Path changed : List.of(previous, current, directory, directory.resolveSibling(""))) {
                 Durable.sync(changed);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot prepare the NFSv3 lock records in " + directory + ": " + e, e);
-        }
+        });
     }
 
     /** Overwrites the number in place, because a new file could not be created on a full volume. */

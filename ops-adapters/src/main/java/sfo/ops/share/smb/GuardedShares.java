@@ -1,6 +1,5 @@
 package sfo.ops.share.smb;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
@@ -120,11 +120,9 @@ public final class GuardedShares {
 
     /** Resolves symbolic links. The path need not exist. */
     private static Path resolved(String path) throws HostException {
-        try {
-            return Path.of(path).toFile().getCanonicalFile().toPath();
-        } catch (IOException e) {
-            throw new HostException("cannot resolve " + path + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot resolve " + path,
+                () -> Path.of(path).toFile().getCanonicalFile().toPath());
     }
 
     private static boolean isAdopted(Server server) {

@@ -1,6 +1,5 @@
 package sfo.ops.share.smb;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,6 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.server.GroupServers;
@@ -90,11 +90,9 @@ public final class PersistentHandles {
     static void linkDatabases(Server server, SmbServer resource) throws HostException {
         RunFiles.folder(Path.of(resource.state(), DIRECTORY), "rwx------");
         for (Path database : databases(resource)) {
-            try {
-                Files.createSymbolicLink(server.file("lock").resolve(database.getFileName()), database);
-            } catch (IOException e) {
-                throw new HostException("cannot link " + database + ": " + e, e);
-            }
+            Io.TYPED.run(
+                    "cannot link " + database,
+                    () -> Files.createSymbolicLink(server.file("lock").resolve(database.getFileName()), database));
         }
     }
 
@@ -133,7 +131,7 @@ public final class PersistentHandles {
      * device number even though it is not a mount.
      */
     private static Optional<Path> subvolume(Path directory, Set<Path> known) throws HostException {
-        try {
+        return Io.TYPED.get("cannot inspect " + directory, () -> {
             for (Path path = directory; path != null && !known.contains(path); path = path.getParent()) {
                 if (Files.isDirectory(path)
                         && !Files.getAttribute(path, "unix:dev")
@@ -142,8 +140,6 @@ public final class PersistentHandles {
                 }
             }
             return Optional.empty();
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + directory + ": " + e, e);
-        }
+        });
     }
 }

@@ -1,7 +1,6 @@
 package sfo.ops.share.smb;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,6 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.network.Connections;
@@ -239,15 +239,13 @@ public final class SmbClients {
                 List.of("smbstatus", "-s", server.file("smb.conf").toString(), "--json"));
         argv.addAll(List.of(options));
         String output = exec.need(call, argv, "");
-        try {
+        return Io.TERSE.get("cannot read the output of smbstatus", () -> {
             JsonNode status = Json.MAPPER.readTree(output);
             if (!status.isObject()) {
                 throw new HostException("smbstatus printed '" + output.strip() + "': expected a JSON object");
             }
             return status;
-        } catch (IOException e) {
-            throw new HostException("cannot read the output of smbstatus: " + e.getMessage(), e);
-        }
+        });
     }
 
     /**

@@ -1,6 +1,5 @@
 package sfo.ops.volume.fs;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -11,10 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.snapshot.SnapshotVolume;
-import sfo.ops.volume.snapshot.SnapshotVolume.Child;
 import sfo.protocol.model.Destination;
 
 /**
@@ -55,16 +54,14 @@ public final class BtrfsVolume implements SnapshotVolume {
     public void take(String name, Call call) throws HostException {
         Path made = path(name);
         Path folder = root.resolve(FOLDER);
-        try {
+        Io.TERSE.run("cannot create " + folder, () -> {
             if (!Files.isDirectory(folder)) {
                 // A snapshot keeps the permissions of its time, so local accounts must not reach it.
                 Files.createDirectory(
                         folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-x---")));
                 Files.setAttribute(folder, "unix:gid", FOLDER_GROUP);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
-        }
+        });
         new SubvolumeTree(exec, root).snapshot(made, call);
         // Make the snapshot durable.
         exec.need(call, "btrfs", "filesystem", "sync", root.toString());
@@ -104,7 +101,7 @@ public final class BtrfsVolume implements SnapshotVolume {
             return;
         }
         Path folder = Path.of(to.text());
-        try {
+        Io.TERSE.run("cannot inspect " + folder, () -> {
             if (!Files.isDirectory(folder)) {
                 throw new HostException("destination " + folder
                         + " is not a directory on this appliance; mount or create it on each appliance");
@@ -112,9 +109,7 @@ public final class BtrfsVolume implements SnapshotVolume {
             if (folder.toRealPath().startsWith(root.toRealPath())) {
                 throw new HostException("destination " + folder + ": expected a directory outside the volume");
             }
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + folder + ": " + e.getMessage(), e);
-        }
+        });
         sent(to, call);
     }
 

@@ -5,17 +5,14 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 
 /** The directories that are created for a mount and removed after unmounting. */
 public final class CreatedDirectories {
     private CreatedDirectories() {}
 
     static void make(Path point) throws HostException {
-        try {
-            Files.createDirectories(point);
-        } catch (IOException e) {
-            throw new HostException("cannot create " + point + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot create " + point, () -> Files.createDirectories(point));
     }
 
     /** The mount point or its nearest existing ancestor. */

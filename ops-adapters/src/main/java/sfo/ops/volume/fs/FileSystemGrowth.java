@@ -1,6 +1,5 @@
 package sfo.ops.volume.fs;
 
-import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
@@ -51,15 +51,13 @@ public final class FileSystemGrowth {
     }
 
     private static boolean mayGrowExt4() throws HostException {
-        try {
-            return Files.readAllLines(Path.of("/proc/self/status")).stream()
-                    .filter(line -> line.startsWith("CapBnd:"))
-                    .map(line ->
-                            new BigInteger(line.substring("CapBnd:".length()).strip(), 16))
-                    .anyMatch(capabilities -> capabilities.testBit(CAP_SYS_RESOURCE));
-        } catch (IOException e) {
-            throw new HostException("cannot read the agent's capabilities: " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot read the agent's capabilities",
+                () -> Files.readAllLines(Path.of("/proc/self/status")).stream()
+                        .filter(line -> line.startsWith("CapBnd:"))
+                        .map(line -> new BigInteger(
+                                line.substring("CapBnd:".length()).strip(), 16))
+                        .anyMatch(capabilities -> capabilities.testBit(CAP_SYS_RESOURCE)));
     }
 
     /** Grows the file system. The new size is on disk when this returns. */

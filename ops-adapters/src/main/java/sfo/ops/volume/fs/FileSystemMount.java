@@ -1,6 +1,5 @@
 package sfo.ops.volume.fs;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.function.BiFunction;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
@@ -209,18 +209,16 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
      * and dataset has its own device number.
      */
     private static boolean isOf(Mounts.Mount mount, Path disk) throws HostException {
-        try {
-            return Files.isDirectory(disk)
-                    ? Files.isSameFile(mount.point(), disk)
-                    : mount.file().equals(Optional.of(disk.toString()));
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + mount.point() + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot inspect " + mount.point(),
+                () -> Files.isDirectory(disk)
+                        ? Files.isSameFile(mount.point(), disk)
+                        : mount.file().equals(Optional.of(disk.toString())));
     }
 
     /** Refuses the empty mount point of an unmounted dataset, which is a directory on the system disk. */
     private static void refuseMereFolder(Path disk) throws HostException {
-        try {
+        Io.TERSE.run("cannot inspect " + disk, () -> {
             if (Files.isDirectory(disk)
                     && Files.getAttribute(disk, "unix:dev")
                             .equals(Files.getAttribute(disk.resolveSibling(""), "unix:dev"))) {
@@ -228,9 +226,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
                         + " is a plain directory; expected the volume's subvolume or dataset to be mounted there; see: zfs list, findmnt "
                         + disk);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + disk + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** The source of another file system that occupies the mount point. */

@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
@@ -89,7 +90,7 @@ public final class FileSystems {
                 });
         argv.add(disk.toString());
         runMkfs(exec, argv, call.whileProgressing(() -> Mounts.transferred(disk)));
-        try {
+        Io.TERSE.run("cannot create the directories of " + disk, () -> {
             Files.createDirectories(point);
             Mounts.mount(exec, disk, type, point, call);
             try {
@@ -99,9 +100,7 @@ public final class FileSystems {
                 Mounts.unmount(exec, point, call);
             }
             Files.delete(point);
-        } catch (IOException e) {
-            throw new HostException("cannot create the directories of " + disk + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     private static String ext4Options(Exec exec, boolean zeroed, Call call) throws HostException {

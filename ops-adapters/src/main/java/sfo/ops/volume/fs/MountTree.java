@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.ProcFs;
 
 /** The mounts of all mount namespaces that have a process. Source: proc_pid_mountinfo(5), mount_namespaces(7). */
@@ -66,11 +67,7 @@ final class MountTree {
     private final List<Entry> entries = new ArrayList<>();
 
     MountTree(List<Path> processes) throws HostException {
-        try {
-            entries.addAll(entries(SELF));
-        } catch (IOException e) {
-            throw new HostException("cannot read /proc/self/mountinfo: " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot read /proc/self/mountinfo", () -> entries.addAll(entries(SELF)));
         Set<Path> seen = new HashSet<>(Set.of(namespace(SELF)));
         // A process in a chroot sees only a part of its namespace, so it is read last.
         Map<Boolean, List<Path>> seesAll = processes.stream()

@@ -1,11 +1,11 @@
 package sfo.ops.volume.fs;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.snapshot.Place;
@@ -53,11 +53,7 @@ public final class MountedVolumes implements Place {
     @Override
     public void write(String group, String volume, String path, byte[] content) throws HostException {
         Path file = root(group, volume).resolve(path);
-        try {
-            Durable.write(file, content);
-        } catch (IOException e) {
-            throw new HostException("cannot write " + file + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot write " + file, () -> Durable.write(file, content));
     }
 
     @Override

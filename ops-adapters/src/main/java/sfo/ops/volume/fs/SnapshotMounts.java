@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.LoopDevice;
 import sfo.ops.server.RunFiles;
@@ -72,12 +73,10 @@ public final class SnapshotMounts {
         Path place = privatePlace(point);
         RunFiles.folder(Path.of(point + PRIVATE), "rwx------");
         CreatedDirectories.make(place);
-        try {
+        Io.TYPED.run("cannot create " + point, () -> {
             Files.deleteIfExists(point);
             Files.createSymbolicLink(point, place);
-        } catch (IOException e) {
-            throw new HostException("cannot create " + point + ": " + e, e);
-        }
+        });
         return place;
     }
 
@@ -227,14 +226,12 @@ public final class SnapshotMounts {
         for (Mounts.Mount mount : mounts) {
             Mounts.unmount(exec, mount.point(), call);
         }
-        try {
+        Io.TYPED.run("cannot remove " + point, () -> {
             // Deleting the mount point also detaches the copies of the mount in other namespaces.
             Files.deleteIfExists(privatePlace(point));
             Files.deleteIfExists(Path.of(point + PRIVATE));
             Files.deleteIfExists(point);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + point + ": " + e, e);
-        }
+        });
         for (Mounts.Mount mount : mounts) {
             if (mount.type().endsWith("zfs") && isClone(mount.source())) {
                 zfs.needFree(call, "zfs", "destroy", "-r", mount.source());

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
@@ -290,12 +291,10 @@ public final class Zfs {
 
     /** Removes the private device node of a pool that is not imported. */
     void forgetDevice(String pool) throws HostException {
-        try {
+        Io.TYPED.run("cannot remove " + deviceFolder(pool), () -> {
             Files.deleteIfExists(deviceFolder(pool).resolve("disk"));
             Files.deleteIfExists(deviceFolder(pool));
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + deviceFolder(pool) + ": " + e, e);
-        }
+        });
     }
 
     private Exec.Output importPool(boolean force, Path disk, String guid, String name, Path altRoot, Call call)
@@ -585,11 +584,9 @@ public final class Zfs {
             export(name, point, call);
             forgetDevice(name);
         }
-        try {
+        Io.TERSE.run("cannot remove " + point, () -> {
             Files.deleteIfExists(point);
             Files.deleteIfExists(root);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + point + ": " + e.getMessage(), e);
-        }
+        });
     }
 }

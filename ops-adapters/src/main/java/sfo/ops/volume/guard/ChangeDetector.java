@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
@@ -134,13 +135,11 @@ public final class ChangeDetector {
 
     public void forget() throws HostException {
         watcher.stop();
-        try {
+        Io.TERSE.run("cannot remove " + stampFile, () -> {
             Durable.delete(stampFile);
             // A watcher that was killed may have left this temporary file.
             Files.deleteIfExists(Path.of(stampFile + ".tmp"));
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + stampFile + ": " + e.getMessage(), e);
-        }
+        });
         reset();
     }
 
@@ -154,13 +153,11 @@ public final class ChangeDetector {
     }
 
     private void store(String line) throws HostException {
-        try {
+        Io.TERSE.run("cannot write " + stampFile, () -> {
             if (!read(stampFile).equals(line)) {
                 Durable.write(stampFile, (line + "\n").getBytes(StandardCharsets.US_ASCII));
             }
-        } catch (IOException e) {
-            throw new HostException("cannot write " + stampFile + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     private static String read(Path file) throws HostException {

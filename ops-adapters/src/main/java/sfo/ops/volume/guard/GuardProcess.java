@@ -1,6 +1,5 @@
 package sfo.ops.volume.guard;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +10,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.PidFile;
@@ -62,11 +62,7 @@ final class GuardProcess {
     /** Starts the process, replacing any that is running. The protection is in effect when this returns. */
     void start(Path backing, List<String> arguments, Call call) throws HostException {
         stop();
-        try {
-            Files.createDirectories(folder);
-        } catch (IOException e) {
-            throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot create " + folder, () -> Files.createDirectories(folder));
         List<String> argv = new ArrayList<>(List.of(
                 Bundled.BACKING_GUARD.path(),
                 mode,
@@ -86,13 +82,11 @@ final class GuardProcess {
     /** Kills the process without waiting for it, because it may be stuck on a failed disk. */
     void stop() throws HostException {
         pid().flatMap(ProcessHandle::of).ifPresent(ProcessHandle::destroyForcibly);
-        try {
+        Io.TERSE.run("cannot clear " + folder, () -> {
             Files.deleteIfExists(pidFile());
             identity.forget();
             Files.deleteIfExists(logFile());
-        } catch (IOException e) {
-            throw new HostException("cannot clear " + folder + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Waits until the condition is false, or until the call's deadline. */

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.DeviceRelease;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
@@ -89,11 +90,7 @@ public final class NbdDevices {
     }
 
     private static OptionalInt family() throws HostException {
-        try {
-            return GenericNetlink.family("nbd");
-        } catch (IOException e) {
-            throw new HostException("cannot query the kernel for NBD support: " + e.getMessage(), e);
-        }
+        return Io.TERSE.get("cannot query the kernel for NBD support", () -> GenericNetlink.family("nbd"));
     }
 
     /** The device that is configured for the socket, whether or not a server is listening. */
@@ -110,13 +107,9 @@ public final class NbdDevices {
     }
 
     private Optional<Path> socketOf(String device) {
-        try {
-            String backend =
-                    Files.readString(blocks.resolve(device).resolve("backend")).strip();
-            return backend.startsWith(OURS) ? Optional.of(Path.of(backend.substring(OURS.length()))) : Optional.empty();
-        } catch (IOException notInUse) {
-            return Optional.empty();
-        }
+        return ProcFs.attribute(blocks.resolve(device).resolve("backend"))
+                .filter(backend -> backend.startsWith(OURS))
+                .map(backend -> Path.of(backend.substring(OURS.length())));
     }
 
     /** Whether the socket's device has a live connection, so that its requests are not merely queued. */
@@ -124,15 +117,13 @@ public final class NbdDevices {
         if (of(socket).isEmpty()) {
             return false;
         }
-        try {
-            // Decode leniently, because any process can bind a name that is not valid UTF-8.
-            return new String(Files.readAllBytes(sockets), StandardCharsets.UTF_8)
-                    .lines()
-                    .map(line -> line.strip().split(" +", 8))
-                    .anyMatch(f -> f.length == 8 && f[5].equals(CONNECTED) && f[7].equals(socket.toString()));
-        } catch (IOException e) {
-            throw new HostException("cannot read " + sockets + ": " + e.getMessage(), e);
-        }
+        // Decode leniently, because any process can bind a name that is not valid UTF-8.
+        return Io.TERSE.get(
+                "cannot read " + sockets,
+                () -> new String(Files.readAllBytes(sockets), StandardCharsets.UTF_8)
+                        .lines()
+                        .map(line -> line.strip().split(" +", 8))
+                        .anyMatch(f -> f.length == 8 && f[5].equals(CONNECTED) && f[7].equals(socket.toString())));
     }
 
     /** Connects a free device to the socket, or reconnects the device that has lost its server. */
@@ -244,11 +235,7 @@ public final class NbdDevices {
     }
 
     private static boolean isUsed(Path device) throws HostException {
-        try {
-            return Native.isUsed(device);
-        } catch (IOException e) {
-            throw new HostException("cannot determine what is using " + device + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get("cannot determine what is using " + device, () -> Native.isUsed(device));
     }
 
     private static void await(Path device, Poll.Condition free, Call call) throws HostException {
@@ -260,11 +247,8 @@ public final class NbdDevices {
 
     /** Fails all requests to the device, which becomes free when its last user closes it. */
     public static void fail(Path device) throws HostException {
-        try {
-            ask(DISCONNECT, new Attributes().number(INDEX, number(device)));
-        } catch (IOException e) {
-            throw new HostException("cannot disconnect " + device + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run(
+                "cannot disconnect " + device, () -> ask(DISCONNECT, new Attributes().number(INDEX, number(device))));
     }
 
     /**

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.fs.Mounts;
 
@@ -67,11 +68,9 @@ record Btrfs(Path root, Path subvolume, Path device, Path sysfs) {
     }
 
     String attribute(String name) throws HostException {
-        try {
-            return Files.readString(sysfs.resolve(name)).strip();
-        } catch (IOException e) {
-            throw new HostException("cannot read " + sysfs.resolve(name) + ": " + e, e);
-        }
+        return Io.TYPED.get(
+                "cannot read " + sysfs.resolve(name),
+                () -> Files.readString(sysfs.resolve(name)).strip());
     }
 
     /** Whether {@link Block} can verify this file system: it has one device and the default checksum. */

@@ -25,6 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Poll;
 import sfo.ops.volume.Comparison.LocalCopy;
 import sfo.ops.volume.fs.Mounts;
@@ -54,11 +55,7 @@ record FileNames(LocalCopy copy) {
                 .findFirst()
                 .orElseThrow(() -> new HostException("the files cannot be named on this file system"))
                 .point();
-        try {
-            return walk(root, new TreeSet<>(offsets));
-        } catch (IOException e) {
-            throw new HostException("cannot search " + root + ": " + e, e);
-        }
+        return Io.TYPED.get("cannot search " + root, () -> walk(root, new TreeSet<>(offsets)));
     }
 
     /** Leaves out free space and metadata on btrfs, which can tell that without a search. */

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.Comparison.LocalCopy;
@@ -105,13 +106,11 @@ public record RepairLog(LocalCopy copy) {
         synchronized (RepairLog.class) {
             Stored before = read();
             Stored after = change.apply(before);
-            try {
+            Io.TYPED.run("cannot write " + file(), () -> {
                 if (!after.equals(before)) {
                     Durable.write(file(), Json.bytes(after));
                 }
-            } catch (IOException e) {
-                throw new HostException("cannot write " + file() + ": " + e, e);
-            }
+            });
         }
     }
 

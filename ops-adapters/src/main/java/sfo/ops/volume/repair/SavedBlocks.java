@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.Comparison.LocalCopy;
@@ -196,11 +197,9 @@ final class SavedBlocks {
                 use -> names.putIfAbsent(use.at(), " " + use.offset() + " " + FileNames.printable("" + use.file())));
         StringBuilder lines = new StringBuilder();
         saved.forEach(at -> lines.append(at).append(names.getOrDefault(at, "")).append('\n'));
-        try {
-            Durable.write(index, lines.toString().getBytes(StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            throw new HostException("cannot write " + index + ": " + e, e);
-        }
+        Io.TYPED.run(
+                "cannot write " + index,
+                () -> Durable.write(index, lines.toString().getBytes(StandardCharsets.UTF_8)));
         List<FileNames.Use> unexplained =
                 uses.stream().filter(use -> !wasWritten(use.file())).toList();
         if (!unexplained.isEmpty()) {

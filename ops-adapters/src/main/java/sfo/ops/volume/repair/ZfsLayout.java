@@ -24,6 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Streaming;
 import sfo.ops.volume.Comparison.Guard;
 import sfo.ops.volume.Comparison.LocalCopy;
@@ -79,12 +80,10 @@ final class ZfsLayout implements Layout {
         synchronized (LOCKS.computeIfAbsent(pool, any -> new Object())) {
             // zdb reads the disk below the mirror, because a mirror's device that is open cannot be demoted.
             Path devices = copy.file("zdb");
-            try {
+            Io.TYPED.run("cannot prepare " + devices, () -> {
                 Files.deleteIfExists(Files.createDirectories(devices).resolve("disk"));
                 Files.createSymbolicLink(devices.resolve("disk"), copy.backing().path());
-            } catch (IOException e) {
-                throw new HostException("cannot prepare " + devices + ": " + e, e);
-            }
+            });
             removeSnapshot(zfs, pool);
             zfs.need(Call.within(LIMIT), "zfs", "snapshot", "-r", pool + PRESENT);
             try {

@@ -1,6 +1,5 @@
 package sfo.ops.volume.sendreceive;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,11 +21,11 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.CountedProgress;
 import sfo.ops.volume.Mirror;
-import sfo.ops.volume.Mirror.OtherSide;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.fs.FileSystems;
@@ -289,15 +288,12 @@ public final class SnapshotMirror implements Mirror, CountedProgress, AutoClosea
      */
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
-        try {
+        Io.TERSE.run("cannot create the directories of volume " + volume.name(), () -> {
             SnapshotStore here = of(group, volume);
             if (!here.isAdopted()) {
                 FileSystems.folders(here.path());
             }
-        } catch (IOException e) {
-            throw new HostException(
-                    "cannot create the directories of volume " + volume.name() + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     @Override

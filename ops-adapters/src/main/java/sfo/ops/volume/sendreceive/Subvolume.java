@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Durable;
@@ -121,7 +122,7 @@ final class Subvolume extends SnapshotStore {
 
     private void makeFolder(Call call) throws HostException {
         Path pool = path.toAbsolutePath().getParent();
-        try {
+        Io.TERSE.run("cannot create " + folder, () -> {
             if (pool == null
                     || !Files.isDirectory(pool)
                     || !Files.getFileStore(pool).type().equals("btrfs")) {
@@ -135,9 +136,7 @@ final class Subvolume extends SnapshotStore {
                         + " has snapshots of an earlier volume with the same name; if they are no longer needed, run:"
                         + " btrfs subvolume delete " + folder + "/*");
             }
-        } catch (IOException e) {
-            throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     @Override
@@ -149,11 +148,7 @@ final class Subvolume extends SnapshotStore {
     }
 
     private void removeFolder() throws HostException {
-        try {
-            Files.delete(folder);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + folder + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove " + folder, () -> Files.delete(folder));
     }
 
     /**
@@ -194,11 +189,9 @@ final class Subvolume extends SnapshotStore {
     }
 
     private boolean isSubvolume() throws HostException {
-        try {
-            return Files.isDirectory(path) && SubvolumeTree.ROOT.equals(Files.getAttribute(path, "unix:ino"));
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + path + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot inspect " + path,
+                () -> Files.isDirectory(path) && SubvolumeTree.ROOT.equals(Files.getAttribute(path, "unix:ino")));
     }
 
     private void recordIdentity(Call call) throws HostException {
@@ -258,15 +251,13 @@ final class Subvolume extends SnapshotStore {
     private void removePlaces() throws HostException {
         Path nested = path.resolve(SnapshotVolume.FOLDER);
         if (Files.isDirectory(nested)) {
-            try {
+            Io.TERSE.run("cannot empty " + nested, () -> {
                 for (Path place : within(nested)) {
                     if (PLACE.equals(Files.getAttribute(place, "unix:ino", LinkOption.NOFOLLOW_LINKS))) {
                         Files.delete(place);
                     }
                 }
-            } catch (IOException e) {
-                throw new HostException("cannot empty " + nested + ": " + e.getMessage(), e);
-            }
+            });
         }
     }
 
@@ -325,11 +316,9 @@ final class Subvolume extends SnapshotStore {
     @Override
     void rename(String name, String next, Call call) throws HostException {
         btrfs(call, "filesystem", "sync", folder.toString());
-        try {
-            Files.move(folder.resolve(name), folder.resolve(next), StandardCopyOption.ATOMIC_MOVE);
-        } catch (IOException e) {
-            throw new HostException("cannot rename " + folder.resolve(name) + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run(
+                "cannot rename " + folder.resolve(name),
+                () -> Files.move(folder.resolve(name), folder.resolve(next), StandardCopyOption.ATOMIC_MOVE));
         btrfs(call, "filesystem", "sync", folder.toString());
     }
 
@@ -373,14 +362,12 @@ final class Subvolume extends SnapshotStore {
             return;
         }
         Path kept = path.resolveSibling(keptPrefix() + as);
-        try {
+        Io.TERSE.run("cannot save the split-brain copy of " + path, () -> {
             if (Files.exists(kept)) {
                 throw new FileAlreadyExistsException(kept.toString(), null, "move it away");
             }
             Files.move(path, kept, StandardCopyOption.ATOMIC_MOVE);
-        } catch (IOException e) {
-            throw new HostException("cannot save the split-brain copy of " + path + ": " + e.getMessage(), e);
-        }
+        });
         btrfs(call, "property", "set", "-ts", kept.toString(), "ro", "true");
         btrfs(call, "filesystem", "sync", folder.toString());
     }

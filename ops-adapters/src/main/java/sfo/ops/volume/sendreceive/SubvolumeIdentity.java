@@ -1,11 +1,11 @@
 package sfo.ops.volume.sendreceive;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 
 /**
@@ -18,28 +18,20 @@ record SubvolumeIdentity(Path file) {
 
     /** The stored UUID; empty for a volume that an earlier release created. */
     Optional<String> read() throws HostException {
-        try {
-            return Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty();
-        } catch (IOException e) {
-            throw new HostException("cannot read " + file + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot read " + file,
+                () -> Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty());
     }
 
     void write(String uuid) throws HostException {
-        try {
+        Io.TERSE.run("cannot write " + file, () -> {
             if (!read().equals(Optional.of(uuid))) {
                 Durable.write(file, (uuid + "\n").getBytes(StandardCharsets.UTF_8));
             }
-        } catch (IOException e) {
-            throw new HostException("cannot write " + file + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     void delete() throws HostException {
-        try {
-            Durable.delete(file);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + file + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove " + file, () -> Durable.delete(file));
     }
 }

@@ -17,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.ProgressWatch;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
@@ -87,7 +88,7 @@ final class SubvolumeVersions implements Versions {
 
     @Override
     public void markShared(String version, Call call) throws HostException {
-        try {
+        Io.TERSE.run("cannot update " + marks, () -> {
             Files.write(Files.createDirectories(marks).resolve(version), new byte[0]);
             Set<String> present = Set.copyOf(names(call));
             for (String mark : list(marks)) {
@@ -95,9 +96,7 @@ final class SubvolumeVersions implements Versions {
                     Files.delete(marks.resolve(mark));
                 }
             }
-        } catch (IOException e) {
-            throw new HostException("cannot update " + marks + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Returns the versions newest first, so that each differs little from the one sent before it. */
@@ -270,15 +269,13 @@ final class SubvolumeVersions implements Versions {
 
     /** Creates a directory, but never the volume itself, which must be a subvolume. */
     private void makeDirectory(Path directory) throws HostException {
-        try {
+        Io.TERSE.run("cannot create " + directory, () -> {
             if (directory.startsWith(home)) {
                 Files.createDirectories(directory);
             } else if (!Files.isDirectory(directory)) {
                 Files.createDirectory(directory);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot create " + directory + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /**
@@ -298,20 +295,14 @@ final class SubvolumeVersions implements Versions {
     }
 
     private static void delete(Path path) throws HostException {
-        try {
-            Files.deleteIfExists(path);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + path + ": " + e, e);
-        }
+        Io.TYPED.run("cannot remove " + path, () -> Files.deleteIfExists(path));
     }
 
     private static boolean isSubvolume(Path path) throws HostException {
-        try {
-            return Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
-                    && SubvolumeTree.ROOT.equals(Files.getAttribute(path, "unix:ino"));
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + path + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot inspect " + path,
+                () -> Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
+                        && SubvolumeTree.ROOT.equals(Files.getAttribute(path, "unix:ino")));
     }
 
     private static List<String> list(Path directory) throws HostException {

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
@@ -282,13 +283,11 @@ final class ZfsDataset extends SnapshotStore {
         if (isMounted()) {
             Mounts.unmount(exec, point, call);
         }
-        try {
+        Io.TERSE.run("cannot remove " + point, () -> {
             if (Mounts.at(point).isEmpty()) {
                 Files.deleteIfExists(point);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + point + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     @Override

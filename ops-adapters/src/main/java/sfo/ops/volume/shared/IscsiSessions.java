@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
@@ -65,12 +66,8 @@ final class IscsiSessions {
         if (Files.exists(disk) && !ours) {
             return;
         }
-        try {
-            // Record the session before the login, so that it can be closed after a crash.
-            Durable.write(session.resolve(lun.group()), new byte[0]);
-        } catch (IOException e) {
-            throw new HostException("cannot write in " + session + ": " + e.getMessage(), e);
-        }
+        // Record the session before the login, so that it can be closed after a crash.
+        Io.TERSE.run("cannot write in " + session, () -> Durable.write(session.resolve(lun.group()), new byte[0]));
         if (Files.exists(disk)) {
             return;
         }
@@ -119,11 +116,7 @@ final class IscsiSessions {
     }
 
     private static void forget(Path session, Matcher lun) throws HostException {
-        try {
-            Durable.delete(session.resolve(lun.group()));
-        } catch (IOException e) {
-            throw new HostException("cannot remove the contents of " + session + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove the contents of " + session, () -> Durable.delete(session.resolve(lun.group())));
     }
 
     /** @param fine another exit code besides 0 that counts as success */
