@@ -1,34 +1,21 @@
 package sfo.ops.autoservice;
 
-import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.protocol.json.Json;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 
 /** Enables and stops a group's auto-services on this host. Facts: {@code services}. */
-final class AutoServicesAdapter implements Adapter<AutoServices> {
-    private final Gate gate;
-
-    AutoServicesAdapter(Gate gate) {
-        this.gate = gate;
-    }
-
+record AutoServicesAdapter(Gate gate) implements Adapter<AutoServices> {
     @Override
     public Class<AutoServices> kind() {
         return AutoServices.class;
     }
 
     /** Always empty, because a tool that only an auto-service needs must not block a failover. */
-    @Override
-    public List<Lack> lacks() {
-        return List.of();
-    }
-
     @Override
     public Facts inspect(AutoServices resource, Call call) throws HostException {
         Optional<AutoServices> standing = gate.standing(resource.group());

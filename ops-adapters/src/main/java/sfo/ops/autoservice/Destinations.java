@@ -25,20 +25,10 @@ import sfo.protocol.plan.Resource.AutoServices;
 
 /**
  * Identifies the volume whose copy a destination holds: by its marks for rsync, and by a common snapshot for streams.
+ *
+ * @param local a directory of this appliance that survives a reboot
  */
-final class Destinations {
-    private final Exec exec;
-    private final Place place;
-    private final Gate gate;
-    private final Path local;
-
-    /** @param local a directory of this appliance that survives a reboot */
-    Destinations(Exec exec, Place place, Gate gate, Path local) {
-        this.local = local;
-        this.exec = exec;
-        this.place = place;
-        this.gate = gate;
-    }
+record Destinations(Exec exec, Place place, Gate gate, Path local) {
 
     DestinationUse use(String group, AutoService service) {
         return new DestinationUse(place, local, group, service);

@@ -15,13 +15,7 @@ import sfo.protocol.model.Lun;
 import sfo.protocol.model.MirrorState.Sync;
 
 /** The LUN files of an embedded host. They are sparse, because a full volume is not simulated. */
-final class EmbeddedLuns implements LunFiles {
-    private final EmbeddedHost host;
-
-    EmbeddedLuns(EmbeddedHost host) {
-        this.host = host;
-    }
-
+record EmbeddedLuns(EmbeddedHost host) implements LunFiles {
     @Override
     public boolean make(String group, Lun lun, Call call) throws HostException {
         VolumeId id = new VolumeId(group, lun.volume());

@@ -190,37 +190,26 @@ final class EmbeddedMirror implements Mirror {
         VolumeId id = new VolumeId(group, volume.name());
         Target target = new Target(
                 volume.name(), host.appliance(), volume.port(), group + "/" + volume.name() + "/" + claim.tag());
-        return host.faults().around("open-target", Faults.APPLY, call, () -> {
-            host.change(() -> secondary.open(id, claim, equal, target));
-            return target;
-        });
+        change("open-target", call, () -> secondary.open(id, claim, equal, target));
+        return target;
     }
 
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
         VolumeId id = new VolumeId(group, volume.name());
-        host.faults().around("target-begins", Faults.APPLY, call, () -> {
-            host.change(() -> secondary.begins(id, claim, target));
-            return true;
-        });
+        change("target-begins", call, () -> secondary.begins(id, claim, target));
     }
 
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
         VolumeId id = new VolumeId(group, volume.name());
-        host.faults().around("target-synced", Faults.APPLY, call, () -> {
-            host.change(() -> secondary.synced(id, claim, link));
-            return true;
-        });
+        change("target-synced", call, () -> secondary.synced(id, claim, link));
     }
 
     @Override
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
         VolumeId id = new VolumeId(group, volume.name());
-        host.faults().around("close-target", Faults.APPLY, call, () -> {
-            host.change(() -> secondary.close(id, inOrder));
-            return true;
-        });
+        change("close-target", call, () -> secondary.close(id, inOrder));
     }
 
     @Override
@@ -238,6 +227,14 @@ final class EmbeddedMirror implements Mirror {
             }
             host.change(() -> connect(id, claim, target, equal));
             watch.resume();
+            return true;
+        });
+    }
+
+    /** Makes a change at which a test can inject the fault of this name. */
+    private void change(String fault, Call call, EmbeddedHost.Change change) throws HostException {
+        host.faults().around(fault, Faults.APPLY, call, () -> {
+            host.change(change);
             return true;
         });
     }
@@ -292,10 +289,7 @@ final class EmbeddedMirror implements Mirror {
     @Override
     public void disconnect(String group, Volume volume, Call call) throws HostException {
         VolumeId id = new VolumeId(group, volume.name());
-        host.faults().around("disconnect", Faults.APPLY, call, () -> {
-            host.change(() -> endInOrder(id, host, volumes));
-            return true;
-        });
+        change("disconnect", call, () -> endInOrder(id, host, volumes));
     }
 
     /** Ends the mirror cleanly: tells the secondary that it has every write, and leaves the primary alone. */

@@ -16,13 +16,7 @@ import sfo.protocol.model.Destination;
 import sfo.protocol.model.MirrorState.Sync;
 
 /** The embedded volumes for auto-services. A snapshot is a copy, and a scrub reads every file. */
-final class EmbeddedVolumes implements Place {
-    private final EmbeddedHost host;
-
-    EmbeddedVolumes(EmbeddedHost host) {
-        this.host = host;
-    }
-
+record EmbeddedVolumes(EmbeddedHost host) implements Place {
     @Override
     public Path root(String group, String volume) throws HostException {
         VolumeId id = new VolumeId(group, volume);

@@ -5,12 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.ops.api.StaleClaim;
 import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.protocol.json.Json;
@@ -19,21 +17,13 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /** Simulates mounts. The facts include {@code mounted}, the mount point, and the volume's {@code claim}. */
-final class FileSystems implements Adapter<Resource.MountedVolume> {
+record FileSystems(EmbeddedHost host, Volumes volumes) implements Adapter<Resource.MountedVolume> {
     /** The file that marks a formatted volume and names its file system. Clients do not see its directory. */
     static final String MARK = ".sfo/filesystem";
 
     private static final String CLAIM = ".sfo/claim";
 
     record Mount(String mountPoint, String group, String volume) {}
-
-    private final EmbeddedHost host;
-    private final Volumes volumes;
-
-    FileSystems(EmbeddedHost host, Volumes volumes) {
-        this.host = host;
-        this.volumes = volumes;
-    }
 
     private static Path folder(World world, String appliance) {
         return world.run(appliance).resolve("mounts");
@@ -70,11 +60,6 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
     @Override
     public Class<Resource.MountedVolume> kind() {
         return Resource.MountedVolume.class;
-    }
-
-    @Override
-    public List<Lack> lacks() {
-        return List.of();
     }
 
     @Override

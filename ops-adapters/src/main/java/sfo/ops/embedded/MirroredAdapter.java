@@ -1,10 +1,8 @@
 package sfo.ops.embedded;
 
-import java.util.List;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.ops.embedded.Volumes.Running;
 import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.volume.Mirror;
@@ -17,25 +15,11 @@ import sfo.protocol.plan.Resource;
  * Starts the mirror during a handover. The only fact is the target's {@code export}, which is absent unless the mirror
  * is replicating.
  */
-final class MirroredAdapter implements Adapter<Resource.MirroredVolume> {
-    private final EmbeddedHost host;
-    private final Volumes volumes;
-    private final EmbeddedMirror mirror;
-
-    MirroredAdapter(EmbeddedHost host, Volumes volumes, EmbeddedMirror mirror) {
-        this.host = host;
-        this.volumes = volumes;
-        this.mirror = mirror;
-    }
-
+record MirroredAdapter(EmbeddedHost host, Volumes volumes, EmbeddedMirror mirror)
+        implements Adapter<Resource.MirroredVolume> {
     @Override
     public Class<Resource.MirroredVolume> kind() {
         return Resource.MirroredVolume.class;
-    }
-
-    @Override
-    public List<Lack> lacks() {
-        return List.of();
     }
 
     @Override

@@ -21,7 +21,7 @@ import sfo.protocol.plan.Resource;
  * Simulates a group's namespace as a directory, and each interface as a file in it. An open interface also answers on
  * its addresses.
  */
-final class NetworkAdapters {
+record NetworkAdapters(EmbeddedHost host) {
     private static final String PAUSED = "paused";
 
     private enum State {
@@ -40,12 +40,6 @@ final class NetworkAdapters {
         boolean answers() {
             return state == State.OPEN;
         }
-    }
-
-    private final EmbeddedHost host;
-
-    NetworkAdapters(EmbeddedHost host) {
-        this.host = host;
     }
 
     List<Adapter<? extends Resource>> all() {

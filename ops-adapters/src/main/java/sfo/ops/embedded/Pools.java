@@ -10,13 +10,7 @@ import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.protocol.plan.Resource.MountedVolume;
 
 /** Simulates a ZFS pool as an ordinary file system. */
-final class Pools implements Adapter<ImportedPool> {
-    private final FileSystems fileSystems;
-
-    Pools(FileSystems fileSystems) {
-        this.fileSystems = fileSystems;
-    }
-
+record Pools(FileSystems fileSystems) implements Adapter<ImportedPool> {
     private static MountedVolume mounted(ImportedPool pool) {
         return new MountedVolume(pool.group(), pool.volume(), pool.mountPoint(), pool.claim());
     }

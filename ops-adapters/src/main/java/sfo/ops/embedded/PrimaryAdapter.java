@@ -2,13 +2,11 @@ package sfo.ops.embedded;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.ops.embedded.Volumes.Before;
 import sfo.ops.embedded.Volumes.Entry;
 import sfo.ops.embedded.Volumes.Running;
@@ -23,23 +21,10 @@ import sfo.protocol.plan.Resource;
  * Promotes and demotes volumes. The facts are {@code role} and a primary's {@code claim}. A replica's claim is omitted,
  * because a revert never lowers it.
  */
-final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
-    private final EmbeddedHost host;
-    private final Volumes volumes;
-
-    PrimaryAdapter(EmbeddedHost host, Volumes volumes) {
-        this.host = host;
-        this.volumes = volumes;
-    }
-
+record PrimaryAdapter(EmbeddedHost host, Volumes volumes) implements Adapter<Resource.PrimaryVolume> {
     @Override
     public Class<Resource.PrimaryVolume> kind() {
         return Resource.PrimaryVolume.class;
-    }
-
-    @Override
-    public List<Lack> lacks() {
-        return List.of();
     }
 
     @Override

@@ -12,15 +12,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 
 /** Opens, resyncs and closes the secondary side of a mirror. Each operation is one change under the world's lock. */
-final class Secondary {
-    private final EmbeddedHost host;
-    private final Volumes volumes;
-
-    Secondary(EmbeddedHost host, Volumes volumes) {
-        this.host = host;
-        this.volumes = volumes;
-    }
-
+record Secondary(EmbeddedHost host, Volumes volumes) {
     void open(VolumeId id, Claim claim, boolean equal, Target target) throws IOException {
         Entry entry = volumes.settle(id);
         Running running = volumes.running(id);

@@ -26,7 +26,7 @@ import sfo.protocol.plan.Resource;
  * Simulates a server as a file in the group's namespace directory. The adapter reports the shares listed in that file
  * as its facts.
  */
-final class ServerAdapters {
+record ServerAdapters(EmbeddedHost host) {
     /** @param mounts the mount points, by volume name */
     record Server(List<Share> shares, Map<String, String> mounts, String state) {
         Server {
@@ -37,12 +37,6 @@ final class ServerAdapters {
 
     /** Where a share's content is. */
     record Served(Share share, VolumeId volume, String folder) {}
-
-    private final EmbeddedHost host;
-
-    ServerAdapters(EmbeddedHost host) {
-        this.host = host;
-    }
 
     List<Adapter<? extends Resource>> all() {
         Faults faults = host.faults();

@@ -1,11 +1,9 @@
 package sfo.ops.embedded;
 
 import java.io.IOException;
-import java.util.List;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
@@ -31,11 +29,6 @@ abstract class Simple<R extends Resource> implements Adapter<R> {
     @Override
     public final Class<R> kind() {
         return kind;
-    }
-
-    @Override
-    public final List<Lack> lacks() {
-        return List.of();
     }
 
     @Override

@@ -23,7 +23,7 @@ import sfo.protocol.plan.Resource;
  * Simulates an iSCSI server as a file in the group's namespace directory. The adapter reports the targets listed in
  * that file as its facts.
  */
-final class TargetAdapters {
+record TargetAdapters(EmbeddedHost host) {
     /** @param mounts the mount points, by volume name */
     record Server(List<IscsiTarget> targets, Map<String, String> mounts) {
         Server {
@@ -32,12 +32,6 @@ final class TargetAdapters {
                     .toList();
             mounts = new TreeMap<>(mounts);
         }
-    }
-
-    private final EmbeddedHost host;
-
-    TargetAdapters(EmbeddedHost host) {
-        this.host = host;
     }
 
     List<Adapter<? extends Resource>> all() {

@@ -16,7 +16,7 @@ import sfo.protocol.model.Volume.LinkLoss;
  * The volumes of one appliance: their durable records, their runtime state and the write path. Changes require the
  * world's lock.
  */
-final class Volumes {
+record Volumes(World world, String appliance) {
     /** @param volume its name within the group */
     record VolumeId(String group, String volume) {
         @Override
@@ -75,14 +75,6 @@ final class Volumes {
         Running disconnected() {
             return new Running(role, claim, role == Role.PRIMARY ? "" : export, "", 0, ended);
         }
-    }
-
-    private final World world;
-    private final String appliance;
-
-    Volumes(World world, String appliance) {
-        this.world = world;
-        this.appliance = appliance;
     }
 
     WriteHolds holds() {

@@ -10,15 +10,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
 /** Which of an appliance's volumes hold writes for the replica vote (ADR 0011). Changes require the world's lock. */
-final class WriteHolds {
-    private final World world;
-    private final String appliance;
-
-    WriteHolds(World world, String appliance) {
-        this.world = world;
-        this.appliance = appliance;
-    }
-
+record WriteHolds(World world, String appliance) {
     /** Sets whether the next link gets a hold. The setting survives a power cut. */
     void arm(VolumeId id, boolean armed) throws IOException {
         if (armed) {

@@ -21,7 +21,7 @@ import sfo.ops.exec.Poll;
  * A client for tgtd's control socket. Running {@code tgtadm} instead would take hundreds of processes for 100 LUNs. The
  * frame format is that of tgt 1.0.x, unchanged since 2011. With an incompatible tgtd, {@link #isReady} returns false.
  */
-final class TgtControl {
+record TgtControl(Path socket) {
     /** The kind of object that a request addresses, with tgtd's code for it. */
     private enum Mode {
         SYSTEM(0),
@@ -66,12 +66,6 @@ final class TgtControl {
     private static final int REPLY_HEADER = 8;
     private static final int MAX_REPLY = 64 << 20;
     private static final int EVERY = -1;
-
-    private final Path socket;
-
-    TgtControl(Path socket) {
-        this.socket = socket;
-    }
 
     /** Whether a compatible tgtd is running and ready to serve iSCSI. */
     boolean isReady(Call call) {

@@ -16,20 +16,8 @@ import sfo.protocol.plan.Resource.GroupHost;
  * Creates the group's network namespace, {@code sfo-GROUP}, with loopback up. Reverting the step ends any process that
  * still runs in the namespace.
  */
-final class GroupHostAdapter implements Adapter<GroupHost> {
+record GroupHostAdapter(Ip ip, Announcer announcer, HostLink hostLink, Needs needs) implements Adapter<GroupHost> {
     private static final Facts BROKEN = Facts.of("namespace", "broken");
-
-    private final Ip ip;
-    private final Announcer announcer;
-    private final HostLink hostLink;
-    private final Needs needs;
-
-    GroupHostAdapter(Ip ip, Announcer announcer, HostLink hostLink, Needs needs) {
-        this.ip = ip;
-        this.announcer = announcer;
-        this.hostLink = hostLink;
-        this.needs = needs;
-    }
 
     @Override
     public Class<GroupHost> kind() {

@@ -11,7 +11,6 @@ import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
 import sfo.ops.network.bridge.BridgeSinks;
@@ -73,11 +72,6 @@ public final class Network implements AutoCloseable {
                 lease,
                 new RaisedInterfaceAdapter(ip, host, ports, secondMac, needs),
                 open);
-    }
-
-    /** The missing prerequisites of the network adapters. */
-    public List<Lack> lacks() {
-        return needs.lacks();
     }
 
     /** The other hosts that answer for the addresses of an interface that is open here. */

@@ -12,7 +12,7 @@ import sfo.protocol.control.Views.NicView;
 import sfo.protocol.model.Cidr;
 
 /** Lists the host's NICs, and decides whether each can be a spare NIC. */
-final class Nics {
+record Nics(Ip ip, Namespace host) {
     /**
      * The kinds of device that come in pairs. Such a device reports its peer as its parent, which does not mean that
      * the peer is in use.
@@ -20,14 +20,6 @@ final class Nics {
     private static final Set<String> PAIRS = Set.of("veth");
 
     private static final int ATTEMPTS = 5;
-
-    private final Ip ip;
-    private final Namespace host;
-
-    Nics(Ip ip, Namespace host) {
-        this.ip = ip;
-        this.host = host;
-    }
 
     List<NicView> survey(Call call) throws HostException {
         Survey survey = takeSurvey(call);

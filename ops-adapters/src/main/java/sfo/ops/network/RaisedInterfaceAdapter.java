@@ -29,24 +29,11 @@ import sfo.protocol.plan.Resource.RaisedInterface;
  * Brings the interface up without routes, and verifies the link with a raw ARP request to the gateway. Clients get no
  * replies until {@link OpenInterfaceAdapter} adds the routes.
  */
-final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
+record RaisedInterfaceAdapter(Ip ip, Namespace host, SwitchPorts ports, SecondMac secondMac, Needs needs)
+        implements Adapter<RaisedInterface> {
     private static final Logger LOG = LoggerFactory.getLogger(RaisedInterfaceAdapter.class);
 
     static final String STATE = "state";
-
-    private final Ip ip;
-    private final Namespace host;
-    private final SwitchPorts ports;
-    private final SecondMac secondMac;
-    private final Needs needs;
-
-    RaisedInterfaceAdapter(Ip ip, Namespace host, SwitchPorts ports, SecondMac secondMac, Needs needs) {
-        this.ports = ports;
-        this.secondMac = secondMac;
-        this.ip = ip;
-        this.host = host;
-        this.needs = needs;
-    }
 
     @Override
     public Class<RaisedInterface> kind() {

@@ -20,17 +20,7 @@ import sfo.protocol.model.Cidr;
  * Probes all addresses in parallel, three times over 300 ms, and ends early when all have echoed. It uses ICMP echo,
  * and also ARP or neighbour discovery for on-link addresses.
  */
-final class WireProbe implements LifeProbe {
-    private final Ip ip;
-    private final Namespace host;
-    private final Overheard overheard;
-
-    WireProbe(Ip ip, Namespace host, Overheard overheard) {
-        this.ip = ip;
-        this.host = host;
-        this.overheard = overheard;
-    }
-
+record WireProbe(Ip ip, Namespace host, Overheard overheard) implements LifeProbe {
     /** @param near whether the address is on-link, so that ARP or neighbour discovery applies */
     private record Way(Optional<Ip.Link> device, boolean near, boolean own) {
         boolean usable() {

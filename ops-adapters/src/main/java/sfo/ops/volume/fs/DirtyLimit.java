@@ -21,7 +21,7 @@ import sfo.ops.volume.fs.Mounts.Mount;
  * <p>The agent keeps no record of its limits. It recognises them by the minimum share that it sets with each, and
  * leaves an administrator's limit alone. A failure is only logged, because the volume works without a limit.
  */
-final class DirtyLimit {
+record DirtyLimit(Path sysfs, Path vmstat) {
     static final DirtyLimit HOST = new DirtyLimit(Path.of("/sys"), Path.of("/proc/vmstat"));
 
     static final long BYTES = 64L << 20;
@@ -36,14 +36,6 @@ final class DirtyLimit {
 
     /** The smallest page size. Before Linux 6.2, a host with larger pages gets a proportionally larger limit. */
     private static final long PAGE_BYTES = 4096;
-
-    private final Path sysfs;
-    private final Path vmstat;
-
-    DirtyLimit(Path sysfs, Path vmstat) {
-        this.sysfs = sysfs;
-        this.vmstat = vmstat;
-    }
 
     /** Sets the limit, unless the volume shares its device with the root file system. */
     synchronized void set(Mount volume, List<Mount> mounts) {

@@ -1,7 +1,6 @@
 package sfo.ops.volume.fs;
 
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import org.slf4j.Logger;
@@ -9,7 +8,6 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Volume;
@@ -48,11 +46,6 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
     }
 
     /** Reports nothing, because each checker comes in the same package as its mkfs, which is required already. */
-    @Override
-    public List<Lack> lacks() {
-        return List.of();
-    }
-
     @Override
     public Facts inspect(CheckedFileSystem resource, Call call) throws HostException {
         Optional<Mounts.Mount> temporary = Mounts.at(point(resource));

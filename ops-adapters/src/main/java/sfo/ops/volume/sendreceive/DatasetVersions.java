@@ -15,18 +15,8 @@ import sfo.ops.volume.snapshot.SnapServices;
  * The versions (auto-snap snapshots) of a ZFS dataset. ZFS receives snapshots only in the order in which they were
  * taken, so each version is sent as an intermediate step between two replication snapshots.
  */
-final class DatasetVersions implements Versions {
+record DatasetVersions(Zfs zfs, String dataset, ZfsDataset store) implements Versions {
     private static final String SHARED = "sfo:shared";
-
-    private final Zfs zfs;
-    private final String dataset;
-    private final ZfsDataset store;
-
-    DatasetVersions(Zfs zfs, String dataset, ZfsDataset store) {
-        this.zfs = zfs;
-        this.dataset = dataset;
-        this.store = store;
-    }
 
     private static boolean isVersion(String name) {
         return !name.startsWith(ZfsDataset.SNAPSHOT) && SnapServices.isAutomatic(name);

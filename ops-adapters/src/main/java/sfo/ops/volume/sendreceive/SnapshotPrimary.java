@@ -21,13 +21,7 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
  * Promotes a replica by making it writable as of its last snapshot, and sends the final snapshot when the volume is
  * released.
  */
-final class SnapshotPrimary implements Adapter<PrimaryVolume> {
-    private final SnapshotMirror mirror;
-
-    SnapshotPrimary(SnapshotMirror mirror) {
-        this.mirror = mirror;
-    }
-
+record SnapshotPrimary(SnapshotMirror mirror) implements Adapter<PrimaryVolume> {
     @Override
     public Class<PrimaryVolume> kind() {
         return PrimaryVolume.class;

@@ -137,11 +137,6 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     }
 
     @Override
-    public List<Lack> lacks() {
-        return List.of();
-    }
-
-    @Override
     public Facts inspect(PrimaryVolume resource, Call call) throws HostException {
         RecordFile file = file(resource.group(), resource.volume().name());
         synchronized (file) {

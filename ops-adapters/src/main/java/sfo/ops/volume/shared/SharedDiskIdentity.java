@@ -26,26 +26,13 @@ import sfo.protocol.model.Volume;
 /**
  * Verifies that the path of a shared volume names the right disk. The active appliance passes the identity to the
  * standbys in the name of the link, {@code SESSION@UUID@WWID}, which older releases store and echo unchanged.
+ *
+ * @param blocks the sysfs directory of block devices
  */
-final class SharedDiskIdentity {
+record SharedDiskIdentity(Exec exec, Path blocks, DiskIdFile file, String group, Volume volume) {
     private static final Pattern LINK = Pattern.compile("[^@]*@([^@\\s]+)@([^@\\s]*)");
     /** Matches only globally unique designators. Multipath prefixes NAA with 3 and EUI with 2, as scsi_id does. */
     private static final Pattern WWID = Pattern.compile("(?:naa\\.|eui\\.|mpath-(?:[23]|eui\\.))(\\p{XDigit}+)");
-
-    private final Exec exec;
-    private final Path blocks;
-    private final DiskIdFile file;
-    private final String group;
-    private final Volume volume;
-
-    /** @param blocks the sysfs directory of block devices */
-    SharedDiskIdentity(Exec exec, Path blocks, DiskIdFile file, String group, Volume volume) {
-        this.exec = exec;
-        this.blocks = blocks;
-        this.file = file;
-        this.group = group;
-        this.volume = volume;
-    }
 
     boolean isRecorded() throws HostException {
         return file.read().isPresent();
