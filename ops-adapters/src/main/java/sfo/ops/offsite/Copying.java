@@ -242,7 +242,7 @@ public final class Copying {
                     shortfall));
         }
         if (!rsync.fsyncs() && to.host().isEmpty()) {
-            Rsync.runTool(exec, List.of("sync", "-f", to.text()), "", call);
+            Rsync.runTool(exec, List.of("sync", "-f", to.text()), call);
         }
         return totals;
     }

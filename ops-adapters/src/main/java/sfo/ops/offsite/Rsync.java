@@ -218,8 +218,8 @@ public final class Rsync {
     }
 
     /** Runs another tool, and reports its failure like one of rsync. */
-    static void runTool(Exec exec, List<String> argv, String stdin, Call call) throws HostException {
-        Exec.Output output = exec.run(call, argv, stdin);
+    static void runTool(Exec exec, List<String> argv, Call call) throws HostException {
+        Exec.Output output = exec.run(call, argv, "");
         if (!output.ok()) {
             throw failure(argv.get(0), output);
         }

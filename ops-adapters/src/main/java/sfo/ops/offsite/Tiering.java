@@ -80,7 +80,7 @@ public final class Tiering {
             Path list = Files.createTempFile("sfo-tier-", ".list");
             try {
                 argv.addAll(List.of("-fprintf", list.toString(), "%s %T@ %p\\0"));
-                Rsync.runTool(exec, argv, "", call);
+                Rsync.runTool(exec, argv, call);
                 return read(list, source, fits, most);
             } finally {
                 Files.delete(list);
