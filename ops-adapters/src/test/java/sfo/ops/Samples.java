@@ -3,9 +3,15 @@ package sfo.ops;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import sfo.protocol.control.Import;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Nic;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
@@ -63,5 +69,25 @@ public final class Samples {
                 found.clients(),
                 id,
                 found.options());
+    }
+
+    public static GroupDefinition group(String name, Share share) {
+        Nic nic = new Nic("eth0", Nic.Use.SHARED);
+        FailoverInterface slot = new FailoverInterface(
+                "fo0",
+                List.of(Cidr.parse("10.77.0.100/24")),
+                new MacChoice(MacChoice.Kind.AUTOMATIC, Optional.empty()),
+                List.of(),
+                List.of(),
+                Map.of("a", nic, "b", nic));
+        Volume tank = new Volume(
+                "tank",
+                1L << 30,
+                Volume.FileSystem.EXT4,
+                Volume.Mode.SYNCHRONOUS,
+                Volume.LinkLoss.SOLO,
+                7810,
+                Map.of());
+        return new GroupDefinition(name, 1, "a", List.of("a", "b"), List.of(slot), List.of(tank), List.of(share));
     }
 }

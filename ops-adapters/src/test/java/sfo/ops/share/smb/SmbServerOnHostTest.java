@@ -19,14 +19,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Samples;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
 import sfo.ops.share.AnsweringSharesAdapter;
+import sfo.ops.share.ServerFindings;
 import sfo.ops.share.ServerHost;
 import sfo.ops.volume.fs.Mounts;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringShares;
@@ -262,6 +266,21 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
         adapter("a").apply(host.smbServer(closed), call());
         until(() -> host.smb("two", "mistyped%secret", "ls").contains("NT_STATUS_LOGON_FAILURE"));
         assertThat(run("cat", smbd)).as("the server's process").isEqualTo(first);
+    }
+
+    @Test
+    void reportsAServerFromBeforeRelease040() throws Exception {
+        Share share = new Share("two", Share.Protocol.SMB, "tank", "two", false, false, List.of(), 2, Map.of());
+        adapter("a").apply(host.smbServer(share), call());
+        ServerFindings findings = new ServerFindings(host.servers("a"));
+        GroupDefinition group = Samples.group(host.group, share);
+        assertThat(findings.of(group, host.mounts())).extracting(Reason::code).doesNotContain("CODE-REPLACED");
+
+        Files.delete(running().resolve("unproved"));
+        assertThat(findings.of(group, host.mounts()))
+                .extracting(Reason::text)
+                .anyMatch(
+                        text -> text.contains("before 0.4.0 started these servers of group " + host.group + ": smb."));
     }
 
     @Test
