@@ -387,45 +387,42 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     }
 
     private void carryOut(SagaState state, SagaEffect act) {
-        if (act instanceof SagaEffect.TakeCheckpoint) {
-            inspectAll(
-                    state.plan().steps(), CompletableFuture.completedFuture(List.of()), SagaInput.CheckpointTaken::new);
-        } else if (act instanceof SagaEffect.Apply a) {
-            applied(a.step(), runner.apply(saga, a.step(), unless(state, a.step())));
-        } else if (act instanceof SagaEffect.Settle a) {
-            applied(a.step(), runner.settle(saga, a.step(), unless(state, a.step())));
-        } else if (act instanceof SagaEffect.Revert a) {
-            if (a.failures() == 0) {
-                revert(state, a.step());
-            } else {
-                timers.startSingleTimer(a.step().id(), new RevertNow(a.step()), RETRY.multipliedBy(a.failures()));
+        switch (act) {
+            case SagaEffect.TakeCheckpoint _ ->
+                inspectAll(
+                        state.plan().steps(),
+                        CompletableFuture.completedFuture(List.of()),
+                        SagaInput.CheckpointTaken::new);
+            case SagaEffect.Apply a -> applied(a.step(), runner.apply(saga, a.step(), unless(state, a.step())));
+            case SagaEffect.Settle a -> applied(a.step(), runner.settle(saga, a.step(), unless(state, a.step())));
+            case SagaEffect.Revert a -> {
+                if (a.failures() == 0) {
+                    revert(state, a.step());
+                } else {
+                    timers.startSingleTimer(a.step().id(), new RevertNow(a.step()), RETRY.multipliedBy(a.failures()));
+                }
             }
-        } else if (act instanceof SagaEffect.Check a) {
-            check(a.done());
-        } else if (act instanceof SagaEffect.Adjust) {
-            adjusted(PlanChange.run(runner, saga, state, state.adjusting().orElseThrow()));
-        } else if (act instanceof SagaEffect.AdjustBack a) {
-            adjusted(PlanChange.back(runner, saga, state, state.adjusting().orElseThrow(), a.why()));
-        } else if (act instanceof SagaEffect.TellMoved) {
-            parent.tell(new Told.Moved(saga, state));
-        } else if (act instanceof SagaEffect.TellReleased) {
-            parent.tell(new Told.WantsHandOver(saga, state));
-        } else if (act instanceof SagaEffect.TellPermitStored a) {
-            parent.tell(new Told.PermitStored(saga, a.permit()));
-        } else if (act instanceof SagaEffect.TellAdjusted a) {
-            if (a.result().rollbackFailed()) {
-                context.getLog()
-                        .error(
-                                "{}: part of a failed change may be in effect: {}",
-                                saga,
-                                a.result().error());
+            case SagaEffect.Check a -> check(a.done());
+            case SagaEffect.Adjust _ ->
+                adjusted(PlanChange.run(runner, saga, state, state.adjusting().orElseThrow()));
+            case SagaEffect.AdjustBack a ->
+                adjusted(PlanChange.back(runner, saga, state, state.adjusting().orElseThrow(), a.why()));
+            case SagaEffect.TellMoved _ -> parent.tell(new Told.Moved(saga, state));
+            case SagaEffect.TellReleased _ -> parent.tell(new Told.WantsHandOver(saga, state));
+            case SagaEffect.TellPermitStored a -> parent.tell(new Told.PermitStored(saga, a.permit()));
+            case SagaEffect.TellAdjusted a -> {
+                if (a.result().rollbackFailed()) {
+                    context.getLog()
+                            .error(
+                                    "{}: part of a failed change may be in effect: {}",
+                                    saga,
+                                    a.result().error());
+                }
+                asked.ifPresent(adjust -> parent.tell(new Told.Adjusted(saga, adjust.id(), a.result(), state)));
+                asked = Optional.empty();
             }
-            asked.ifPresent(adjust -> parent.tell(new Told.Adjusted(saga, adjust.id(), a.result(), state)));
-            asked = Optional.empty();
-        } else if (act instanceof SagaEffect.TellEnded) {
-            parent.tell(new Told.Ended(saga, state));
-        } else if (act instanceof SagaEffect.TellNeverOpened) {
-            parent.tell(new Told.NeverOpened(saga));
+            case SagaEffect.TellEnded _ -> parent.tell(new Told.Ended(saga, state));
+            case SagaEffect.TellNeverOpened _ -> parent.tell(new Told.NeverOpened(saga));
         }
     }
 

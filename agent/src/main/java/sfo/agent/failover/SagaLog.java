@@ -13,22 +13,22 @@ final class SagaLog {
 
     /** @param requested whether the resources are being stopped on request, as for a move, and not after a failure */
     static void write(String saga, SagaEvent event, boolean requested) {
-        if (event instanceof SagaEvent.Opened e) {
-            LOG.info(
-                    "{}: {} begins for {}",
-                    saga,
-                    e.kind().name().toLowerCase(Locale.ROOT).replace("_", ""),
-                    e.user());
-        } else if (event instanceof SagaEvent.StepDone e) {
-            LOG.info("{}: {} done in {} ms", saga, e.step(), e.millis());
-        } else if (event instanceof SagaEvent.StepFailed e) {
-            LOG.warn("{}: {} failed after {} ms: {}", saga, e.step(), e.millis(), e.why());
-        } else if (event instanceof SagaEvent.TurnedBack e) {
-            LOG.info("{}: {}: {}", saga, requested ? "stopping the group's resources" : "rolling back", e.why());
-        } else if (event instanceof SagaEvent.StepUndone e) {
-            LOG.info("{}: {} reverted in {} ms", saga, e.step(), e.millis());
-        } else if (event instanceof SagaEvent.UndoGivenUp e) {
-            LOG.warn("{}: undo abandoned, restarting the group's resources: {}", saga, e.why());
+        switch (event) {
+            case SagaEvent.Opened e ->
+                LOG.info(
+                        "{}: {} begins for {}",
+                        saga,
+                        e.kind().name().toLowerCase(Locale.ROOT).replace("_", ""),
+                        e.user());
+            case SagaEvent.StepDone e -> LOG.info("{}: {} done in {} ms", saga, e.step(), e.millis());
+            case SagaEvent.StepFailed e ->
+                LOG.warn("{}: {} failed after {} ms: {}", saga, e.step(), e.millis(), e.why());
+            case SagaEvent.TurnedBack e ->
+                LOG.info("{}: {}: {}", saga, requested ? "stopping the group's resources" : "rolling back", e.why());
+            case SagaEvent.StepUndone e -> LOG.info("{}: {} reverted in {} ms", saga, e.step(), e.millis());
+            case SagaEvent.UndoGivenUp e ->
+                LOG.warn("{}: undo abandoned, restarting the group's resources: {}", saga, e.why());
+            default -> {}
         }
     }
 }

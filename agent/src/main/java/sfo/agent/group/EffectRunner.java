@@ -23,7 +23,6 @@ import org.slf4j.LoggerFactory;
 import sfo.agent.failover.StartPreflight;
 import sfo.agent.group.isolation.IsolationKeeper;
 import sfo.agent.rules.member.Memory;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
@@ -57,56 +56,6 @@ final class EffectRunner {
      */
     private static final Executor BETWEEN_TICKS =
             CompletableFuture.delayedExecutor(Timings.HEARTBEAT.toMillis() / 2, TimeUnit.MILLISECONDS, Runnable::run);
-
-    private static final BiConsumer<EffectRunner, MemberEffect> EFFECTS = new Dispatch<MemberEffect, EffectRunner>(
-                    MemberEffect.class)
-            .ignore(MemberEffect.PublishStanding.class) // GroupMember does this, because it has the stored state.
-            .ignore(MemberEffect.ReadyToStop.class)
-            .on(MemberEffect.Send.class, (r, e) -> r.around.peers().tell(e.to(), e.message()))
-            .on(MemberEffect.Reply.class, (r, e) -> r.operators.answer(e.requestId(), e.answer()))
-            .on(MemberEffect.Show.class, (r, e) -> r.operators.show(e.requestId(), e.progress()))
-            .on(MemberEffect.Saga.class, (r, e) -> r.sagas.tell(e.saga(), e.order()))
-            .on(MemberEffect.Assess.class, EffectRunner::assess)
-            .on(MemberEffect.Fence.class, EffectRunner::fence)
-            .on(MemberEffect.ProbeReceiver.class, EffectRunner::prove)
-            .on(MemberEffect.Probe.class, (r, e) -> r.probe(e, true))
-            .on(MemberEffect.OpenTargets.class, EffectRunner::openTargets)
-            .on(MemberEffect.InspectMounts.class, EffectRunner::inspectMounts)
-            .on(MemberEffect.CheckHealth.class, (r, e) -> r.health.poll(e))
-            .on(MemberEffect.ReadProgress.class, (r, e) -> r.progress.read(e, r.comesIn))
-            .on(MemberEffect.StoreProgress.class, (r, e) -> r.progress.store(e.progress(), r.comesIn))
-            .on(MemberEffect.PublishCopies.class, (r, e) -> r.tellMirrors(new MirrorInput.Copies(e.copies())))
-            .on(MemberEffect.MakeRoom.class, (r, e) -> r.around.reserve().free())
-            .on(MemberEffect.AskClaims.class, EffectRunner::askClaims)
-            .on(MemberEffect.ReadSaga.class, EffectRunner::readSaga)
-            .on(MemberEffect.AcceptLoss.class, (r, e) -> r.tellMirrors(new MirrorInput.AcceptLoss(e.accepted())))
-            .on(
-                    MemberEffect.PeerMirrors.class,
-                    (r, e) -> r.tellMirrors(new MirrorInput.PeerStates(e.peer(), e.states())))
-            .on(MemberEffect.SetMirroring.class, EffectRunner::setMirroring)
-            .on(MemberEffect.DropMirror.class, (r, e) -> r.tellMirrors(new MirrorInput.Drop(e.volume(), e.link())))
-            .on(
-                    MemberEffect.ReleaseWrites.class,
-                    (r, e) -> r.tellMirrors(new MirrorInput.Release(e.volume(), e.link(), e.discardable())))
-            .on(MemberEffect.EndLinks.class, (r, e) -> r.tellMirrors(new MirrorInput.EndLinks(e.links())))
-            .on(MemberEffect.SayHello.class, (r, e) -> r.around.peers().sayHello())
-            .on(MemberEffect.ListConnections.class, (r, e) -> BETWEEN_TICKS.execute(r::listConnections))
-            .on(MemberEffect.Down.class, (r, e) -> r.around.peers().down(e.appliance()))
-            .on(MemberEffect.PassUntil.class, EffectRunner::passUntil)
-            .on(
-                    MemberEffect.ExpectHeartbeat.class,
-                    (r, e) -> r.timer.accept(new Input.HeartbeatMissed(e.appliance()), Duration.ofMillis(e.millis())))
-            .on(
-                    MemberEffect.ExpectContact.class,
-                    (r, e) -> r.timer.accept(new Input.ContactOverdue(), Duration.ofMillis(e.millis())))
-            .on(MemberEffect.ProbeContact.class, (r, e) -> r.isolation.probe(e))
-            .on(MemberEffect.SetIsolation.class, (r, e) -> r.isolation.set(e))
-            .on(MemberEffect.WakeIn.class, (r, e) -> r.timer.accept(new Input.Wake(), Duration.ofMillis(e.millis())))
-            .on(MemberEffect.WatchShare.class, (r, e) -> r.share.watch(e.group()))
-            .on(MemberEffect.TryToken.class, (r, e) -> r.share.attempt(e))
-            .on(MemberEffect.RemoveTokens.class, (r, e) -> r.share.remove(e))
-            .on(MemberEffect.Warn.class, (r, e) -> log.warn("{}", e.text()))
-            .complete();
 
     private final Member me;
     private final GroupEnvironment around;
@@ -161,7 +110,49 @@ final class EffectRunner {
     }
 
     void carryOut(MemberEffect effect) {
-        EFFECTS.accept(this, effect);
+        switch (effect) {
+            case MemberEffect.PublishStanding _ -> {} // GroupMember does this, because it has the stored state.
+            case MemberEffect.ReadyToStop _ -> {}
+            case MemberEffect.Send e -> around.peers().tell(e.to(), e.message());
+            case MemberEffect.Reply e -> operators.answer(e.requestId(), e.answer());
+            case MemberEffect.Show e -> operators.show(e.requestId(), e.progress());
+            case MemberEffect.Saga e -> sagas.tell(e.saga(), e.order());
+            case MemberEffect.Assess e -> assess(e);
+            case MemberEffect.Fence e -> fence(e);
+            case MemberEffect.ProbeReceiver e -> prove(e);
+            case MemberEffect.Probe e -> probe(e, true);
+            case MemberEffect.OpenTargets e -> openTargets(e);
+            case MemberEffect.InspectMounts e -> inspectMounts(e);
+            case MemberEffect.CheckHealth e -> health.poll(e);
+            case MemberEffect.ReadProgress e -> progress.read(e, comesIn);
+            case MemberEffect.StoreProgress e -> progress.store(e.progress(), comesIn);
+            case MemberEffect.PublishCopies e -> tellMirrors(new MirrorInput.Copies(e.copies()));
+            case MemberEffect.MakeRoom _ -> around.reserve().free();
+            case MemberEffect.AskClaims e -> askClaims(e);
+            case MemberEffect.ReadSaga e -> readSaga(e);
+            case MemberEffect.AcceptLoss e -> tellMirrors(new MirrorInput.AcceptLoss(e.accepted()));
+            case MemberEffect.PeerMirrors e -> tellMirrors(new MirrorInput.PeerStates(e.peer(), e.states()));
+            case MemberEffect.SetMirroring e -> setMirroring(e);
+            case MemberEffect.DropMirror e -> tellMirrors(new MirrorInput.Drop(e.volume(), e.link()));
+            case MemberEffect.ReleaseWrites e ->
+                tellMirrors(new MirrorInput.Release(e.volume(), e.link(), e.discardable()));
+            case MemberEffect.EndLinks e -> tellMirrors(new MirrorInput.EndLinks(e.links()));
+            case MemberEffect.SayHello _ -> around.peers().sayHello();
+            case MemberEffect.ListConnections _ -> BETWEEN_TICKS.execute(this::listConnections);
+            case MemberEffect.Down e -> around.peers().down(e.appliance());
+            case MemberEffect.PassUntil e -> passUntil(e);
+            case MemberEffect.ExpectHeartbeat e ->
+                timer.accept(new Input.HeartbeatMissed(e.appliance()), Duration.ofMillis(e.millis()));
+            case MemberEffect.ExpectContact e ->
+                timer.accept(new Input.ContactOverdue(), Duration.ofMillis(e.millis()));
+            case MemberEffect.ProbeContact e -> isolation.probe(e);
+            case MemberEffect.SetIsolation e -> isolation.set(e);
+            case MemberEffect.WakeIn e -> timer.accept(new Input.Wake(), Duration.ofMillis(e.millis()));
+            case MemberEffect.WatchShare e -> share.watch(e.group());
+            case MemberEffect.TryToken e -> share.attempt(e);
+            case MemberEffect.RemoveTokens e -> share.remove(e);
+            case MemberEffect.Warn e -> log.warn("{}", e.text());
+        }
     }
 
     private void tellMirrors(MirrorInput input) {

@@ -15,10 +15,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.replication.Assignment;
 import sfo.agent.rules.member.replication.BackingAuthority;
 import sfo.agent.rules.member.replication.MirrorEffect;
@@ -33,18 +31,6 @@ import sfo.protocol.peer.MirrorMessage;
 public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private static final Logger LOG = LoggerFactory.getLogger(Mirrors.class);
     private static final Duration TICK = Duration.ofSeconds(1);
-
-    private static final BiConsumer<OfGroup, MirrorEffect> EFFECTS = new Dispatch<MirrorEffect, OfGroup>(
-                    MirrorEffect.class)
-            .on(MirrorEffect.Send.class, (g, send) -> g.actor.around.peers().tell(send.to(), send.message()))
-            .on(MirrorEffect.Read.class, (g, read) -> g.actor.pipe(g.name, g.actor.tasks.read(g.name, read.volumes())))
-            .on(MirrorEffect.Run.class, (g, run) -> g.actor.pipe(g.name, g.actor.tasks.run(g.name, run.task())))
-            .on(
-                    MirrorEffect.Publish.class,
-                    (g, publish) ->
-                            Objects.requireNonNull(g.actor.members.get(g.name)).tell(publish.states()))
-            .on(MirrorEffect.Warn.class, (g, warning) -> LOG.warn("{}", warning.text()))
-            .complete();
 
     public sealed interface Command {}
 
@@ -69,8 +55,6 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
      * empty.
      */
     record Wanted(String group, Volume volume, boolean wanted, CompletableFuture<String> reply) implements Command {}
-
-    private record OfGroup(Mirrors actor, String name) {}
 
     private final GroupEnvironment around;
     private final MirrorTasks tasks;
@@ -109,13 +93,24 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         ReplicationMachine.Result result =
                 ReplicationMachine.on(around.self(), group, groups.getOrDefault(group, ReplicationMemory.EMPTY), input);
         groups.put(group, result.memory());
-        result.effects().forEach(effect -> EFFECTS.accept(new OfGroup(this, group), effect));
+        result.effects().forEach(effect -> carryOut(group, effect));
         if (!result.unsettled()) {
             timers.cancel(group);
         } else if (!timers.isTimerActive(group)) {
             timers.startTimerWithFixedDelay(group, new In(group, new MirrorInput.Tick()), TICK);
         }
         return this;
+    }
+
+    private void carryOut(String group, MirrorEffect effect) {
+        switch (effect) {
+            case MirrorEffect.Send send -> around.peers().tell(send.to(), send.message());
+            case MirrorEffect.Read read -> pipe(group, tasks.read(group, read.volumes()));
+            case MirrorEffect.Run run -> pipe(group, tasks.run(group, run.task()));
+            case MirrorEffect.Publish publish ->
+                Objects.requireNonNull(members.get(group)).tell(publish.states());
+            case MirrorEffect.Warn warning -> LOG.warn("{}", warning.text());
+        }
     }
 
     private Behavior<Command> onAssigned(Assigned assigned) {

@@ -43,15 +43,15 @@ final class SagaChildren {
     }
 
     void heard(Told news) {
-        if (news instanceof Told.Moved m) {
-            states.put(m.saga(), m.state());
-        } else if (news instanceof Told.Adjusted a) {
-            states.put(a.saga(), a.state());
-        } else if (news instanceof Told.Ended e) {
-            states.put(e.saga(), e.state());
-            around.history().add(e.state().history().ended());
-        } else if (news instanceof Told.NeverOpened n) {
-            states.put(n.saga(), SagaState.EMPTY);
+        switch (news) {
+            case Told.Moved m -> states.put(m.saga(), m.state());
+            case Told.Adjusted a -> states.put(a.saga(), a.state());
+            case Told.Ended e -> {
+                states.put(e.saga(), e.state());
+                around.history().add(e.state().history().ended());
+            }
+            case Told.NeverOpened n -> states.put(n.saga(), SagaState.EMPTY);
+            default -> {}
         }
     }
 

@@ -630,133 +630,132 @@ final class Participant {
     }
 
     private void runEffect(MemberEffect effect) {
-        if (effect instanceof MemberEffect.PublishStanding) {
-            updateBackups();
-            state.definition()
-                    .ifPresent(known ->
-                            replication.take(new MirrorInput.Assigned(Assignment.of(state, me, node.stopping))));
-        } else if (effect instanceof MemberEffect.PeerMirrors a) {
-            replication.take(new MirrorInput.PeerStates(a.peer(), a.states()));
-        } else if (effect instanceof MemberEffect.Send a) {
-            send(a.to(), a.message());
-        } else if (effect instanceof MemberEffect.Reply a) {
-            replied(a.requestId(), a.answer());
-        } else if (effect instanceof MemberEffect.Saga a) {
-            order(a.saga(), a.order());
-        } else if (effect instanceof MemberEffect.Assess a) {
-            new SimulatedAssessor(this).assess(a);
-        } else if (effect instanceof MemberEffect.ProbeReceiver a) {
-            SimulatedAssessor assessor = new SimulatedAssessor(this);
-            assessor.prove(group.on(a.appliance()), dossier -> {
-                Participant other = group.on(a.appliance());
-                if (assessor.isApart() && !LeaseRules.binds(a.group()) && !group.isRelayed(other, this)) {
-                    // Excuse any violation: by design, the group is taken back without an operator once the permit has
-                    // expired and the receiver appears dead.
-                    group.excuse(
-                            name + " takes its permit back from " + a.appliance() + ", cut apart on every channel");
-                }
-                take(new Input.ReceiverProbed(a.permit(), Verdict.DEAD.isOf(dossier)));
-            });
-        } else if (effect instanceof MemberEffect.ExpectHeartbeat a) {
-            long mine = ++heartbeatTimer;
-            node.later(a.millis(), () -> {
-                if (mine == heartbeatTimer) {
-                    take(new Input.HeartbeatMissed(a.appliance()));
-                }
-            });
-        } else if (effect instanceof MemberEffect.Probe a) {
-            Instant began = node.wall();
-            new SimulatedAssessor(this)
-                    .prove(
-                            group.on(a.appliance()),
-                            dossier -> take(new Input.Probed(a.appliance(), Verdict.DEAD.isOf(dossier), began)));
-        } else if (effect instanceof MemberEffect.ExpectContact a) {
-            contact.expect(a);
-        } else if (effect instanceof MemberEffect.ProbeContact a) {
-            contact.probe(a);
-        } else if (effect instanceof MemberEffect.SetIsolation a) {
-            contact.set(a);
-        } else if (effect instanceof MemberEffect.OpenTargets a) {
-            node.later(
-                    10 + world.randomInt(300),
-                    () -> take(new Input.TargetsOpened(
-                            a.offer(),
-                            a.volumes().stream()
-                                    .map(v -> new Target(
-                                            v.name(), name, v.port(), a.offer().tag()))
-                                    .toList(),
-                            group.hasVolume() ? group.mirror.offer(this, a.offer()) : "")));
-        } else if (effect instanceof MemberEffect.CheckHealth a && world.healthFaults) {
-            faults.check(a, () -> {});
-        } else if (effect instanceof MemberEffect.CheckHealth a && world.progress) {
-            take(new Input.HealthChecked(a.term(), List.of(), progress.probe()));
-        } else if (effect instanceof MemberEffect.ReadProgress a) {
-            progress.read(a);
-        } else if (effect instanceof MemberEffect.StoreProgress a) {
-            progress.store(a);
-        } else if (effect instanceof MemberEffect.PublishCopies a) {
-            progress.publish(a);
-        } else if (effect instanceof MemberEffect.InspectMounts a && world.healthFaults) {
-            faults.check(a.health(), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
-        } else if (effect instanceof MemberEffect.InspectMounts a) {
-            node.later(1 + world.randomInt(200), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
-        } else if (effect instanceof MemberEffect.AskClaims a) {
-            askClaims(a);
-        } else if (effect instanceof MemberEffect.SayHello) {
-            // A fixed delay, because drawing a random number would change the schedules of recorded seeds.
-            node.later(
-                    HELLO_DELAY,
-                    () -> group.participants()
-                            .filter(other -> other != this && hellosReach(other))
-                            .forEach(other -> take(new Input.Hello(other.name, other.state.claim()))));
-        } else if (effect instanceof MemberEffect.ReadSaga a) {
-            take(new Input.SagaRead(a.requestId(), a.request(), a.saga(), sagaState(a.saga())));
-        } else if (effect instanceof MemberEffect.PassUntil a) {
-            long mine = ++renewals;
-            node.later(2 + world.randomInt(40), () -> {
-                if (mine != renewals && !state.extensions().isEmpty()) {
-                    // Drop this renewal, because the real agent never applies an older renewal after a newer one.
-                    return;
-                }
-                long left = node.millisUntil(a.nanos());
-                passUntil = left > 0 ? world.now() + left : passUntil;
-                if (!state.extensions().isEmpty()) {
-                    passUntil = world.now() + left;
-                    take(new Input.LeaseWritten(a.nanos()));
-                }
-                host.leaseRenewed();
-            });
-        } else if (effect instanceof MemberEffect.ReadyToStop) {
-            node.onReadyToStop(this);
-        } else if (effect instanceof MemberEffect.EndLinks a) {
-            replication.take(new MirrorInput.EndLinks(a.links()));
-        } else if (effect instanceof MemberEffect.WakeIn a) {
-            node.later(a.millis(), () -> take(new Input.Wake()));
-        } else if (effect instanceof MemberEffect.Fence a) {
-            fence(a);
-        } else if (effect instanceof MemberEffect.DropMirror a) {
-            replication.take(new MirrorInput.Drop(a.volume(), a.link()));
-        } else if (effect instanceof MemberEffect.AcceptLoss a) {
-            if (a.accepted()) {
-                mayDiscard.add(state.claim());
+        switch (effect) {
+            case MemberEffect.PublishStanding _ -> {
+                updateBackups();
+                state.definition()
+                        .ifPresent(known ->
+                                replication.take(new MirrorInput.Assigned(Assignment.of(state, me, node.stopping))));
             }
-            replication.take(new MirrorInput.AcceptLoss(a.accepted()));
-        } else if (effect instanceof MemberEffect.SetMirroring a) {
-            Consumer<String> answer = error -> node.later(5 + world.randomInt(40), () -> {
-                if (!error.isEmpty()) {
-                    continuations.remove(a.requestId());
-                }
-                runContinuation(a.requestId());
-            });
-            if (a.enabled()) {
-                answer.accept("");
-            } else {
-                group.mirror.end(this, answer);
+            case MemberEffect.PeerMirrors a -> replication.take(new MirrorInput.PeerStates(a.peer(), a.states()));
+            case MemberEffect.Send a -> send(a.to(), a.message());
+            case MemberEffect.Reply a -> replied(a.requestId(), a.answer());
+            case MemberEffect.Saga a -> order(a.saga(), a.order());
+            case MemberEffect.Assess a -> new SimulatedAssessor(this).assess(a);
+            case MemberEffect.ProbeReceiver a -> {
+                SimulatedAssessor assessor = new SimulatedAssessor(this);
+                assessor.prove(group.on(a.appliance()), dossier -> {
+                    Participant other = group.on(a.appliance());
+                    if (assessor.isApart() && !LeaseRules.binds(a.group()) && !group.isRelayed(other, this)) {
+                        // Excuse any violation: by design, the group is taken back without an operator once the permit
+                        // has
+                        // expired and the receiver appears dead.
+                        group.excuse(
+                                name + " takes its permit back from " + a.appliance() + ", cut apart on every channel");
+                    }
+                    take(new Input.ReceiverProbed(a.permit(), Verdict.DEAD.isOf(dossier)));
+                });
             }
-        } else if (effect instanceof MemberEffect.ReleaseWrites a) {
-            replication.take(new MirrorInput.Release(a.volume(), a.link(), a.discardable()));
-        } else if (world.tiebreaker) {
-            world.share.run(this, effect);
+            case MemberEffect.ExpectHeartbeat a -> {
+                long mine = ++heartbeatTimer;
+                node.later(a.millis(), () -> {
+                    if (mine == heartbeatTimer) {
+                        take(new Input.HeartbeatMissed(a.appliance()));
+                    }
+                });
+            }
+            case MemberEffect.Probe a -> {
+                Instant began = node.wall();
+                new SimulatedAssessor(this)
+                        .prove(
+                                group.on(a.appliance()),
+                                dossier -> take(new Input.Probed(a.appliance(), Verdict.DEAD.isOf(dossier), began)));
+            }
+            case MemberEffect.ExpectContact a -> contact.expect(a);
+            case MemberEffect.ProbeContact a -> contact.probe(a);
+            case MemberEffect.SetIsolation a -> contact.set(a);
+            case MemberEffect.OpenTargets a ->
+                node.later(
+                        10 + world.randomInt(300),
+                        () -> take(new Input.TargetsOpened(
+                                a.offer(),
+                                a.volumes().stream()
+                                        .map(v -> new Target(
+                                                v.name(),
+                                                name,
+                                                v.port(),
+                                                a.offer().tag()))
+                                        .toList(),
+                                group.hasVolume() ? group.mirror.offer(this, a.offer()) : "")));
+            case MemberEffect.CheckHealth a when world.healthFaults -> faults.check(a, () -> {});
+            case MemberEffect.CheckHealth a
+            when world.progress -> take(new Input.HealthChecked(a.term(), List.of(), progress.probe()));
+            case MemberEffect.ReadProgress a -> progress.read(a);
+            case MemberEffect.StoreProgress a -> progress.store(a);
+            case MemberEffect.PublishCopies a -> progress.publish(a);
+            case MemberEffect.InspectMounts a
+            when world.healthFaults ->
+                faults.check(a.health(), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
+            case MemberEffect.InspectMounts a ->
+                node.later(1 + world.randomInt(200), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
+            case MemberEffect.AskClaims a -> askClaims(a);
+            case MemberEffect.SayHello _ -> {
+                // A fixed delay, because drawing a random number would change the schedules of recorded seeds.
+                node.later(
+                        HELLO_DELAY,
+                        () -> group.participants()
+                                .filter(other -> other != this && hellosReach(other))
+                                .forEach(other -> take(new Input.Hello(other.name, other.state.claim()))));
+            }
+            case MemberEffect.ReadSaga a ->
+                take(new Input.SagaRead(a.requestId(), a.request(), a.saga(), sagaState(a.saga())));
+            case MemberEffect.PassUntil a -> {
+                long mine = ++renewals;
+                node.later(2 + world.randomInt(40), () -> {
+                    if (mine != renewals && !state.extensions().isEmpty()) {
+                        // Drop this renewal, because the real agent never applies an older renewal after a newer one.
+                        return;
+                    }
+                    long left = node.millisUntil(a.nanos());
+                    passUntil = left > 0 ? world.now() + left : passUntil;
+                    if (!state.extensions().isEmpty()) {
+                        passUntil = world.now() + left;
+                        take(new Input.LeaseWritten(a.nanos()));
+                    }
+                    host.leaseRenewed();
+                });
+            }
+            case MemberEffect.ReadyToStop _ -> node.onReadyToStop(this);
+            case MemberEffect.EndLinks a -> replication.take(new MirrorInput.EndLinks(a.links()));
+            case MemberEffect.WakeIn a -> node.later(a.millis(), () -> take(new Input.Wake()));
+            case MemberEffect.Fence a -> fence(a);
+            case MemberEffect.DropMirror a -> replication.take(new MirrorInput.Drop(a.volume(), a.link()));
+            case MemberEffect.AcceptLoss a -> {
+                if (a.accepted()) {
+                    mayDiscard.add(state.claim());
+                }
+                replication.take(new MirrorInput.AcceptLoss(a.accepted()));
+            }
+            case MemberEffect.SetMirroring a -> {
+                Consumer<String> answer = error -> node.later(5 + world.randomInt(40), () -> {
+                    if (!error.isEmpty()) {
+                        continuations.remove(a.requestId());
+                    }
+                    runContinuation(a.requestId());
+                });
+                if (a.enabled()) {
+                    answer.accept("");
+                } else {
+                    group.mirror.end(this, answer);
+                }
+            }
+            case MemberEffect.ReleaseWrites a ->
+                replication.take(new MirrorInput.Release(a.volume(), a.link(), a.discardable()));
+            default -> {
+                if (world.tiebreaker) {
+                    world.share.run(this, effect);
+                }
+            }
         }
     }
 

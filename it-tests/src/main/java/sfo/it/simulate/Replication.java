@@ -2,8 +2,6 @@ package sfo.it.simulate;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiConsumer;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.replication.MirrorEffect;
 import sfo.agent.rules.member.replication.MirrorInput;
@@ -18,46 +16,6 @@ import sfo.protocol.peer.MirrorMessage;
 /** One agent's {@link ReplicationMachine}, with its tasks carried out on the simulated volume. */
 final class Replication {
     private static final long BEGIN_TIMEOUT = 5_000;
-
-    private static final BiConsumer<Replication, MirrorEffect> EFFECTS = new Dispatch<MirrorEffect, Replication>(
-                    MirrorEffect.class)
-            .on(MirrorEffect.Send.class, (r, send) -> r.send(send.to(), send.message()))
-            .on(MirrorEffect.Read.class, (r, read) -> r.read())
-            .on(MirrorEffect.Publish.class, (r, publish) -> r.participant.take(new Input.Mirrors(publish.states())))
-            .on(
-                    MirrorEffect.Run.class,
-                    (r, run) -> r.participant.node.later(1 + r.world.randomInt(30), () -> r.run(run.task())))
-            .on(MirrorEffect.Warn.class, (r, warn) -> r.world.log(r.participant.name + " warns: " + warn.text()))
-            .complete();
-
-    private static final BiConsumer<Replication, MirrorTask> TASKS = new Dispatch<MirrorTask, Replication>(
-                    MirrorTask.class)
-            .on(MirrorTask.Serve.class, (r, task) -> {
-                r.participant.copy.timedHold = task.holdsWrites();
-                r.end(task, "");
-            })
-            .on(MirrorTask.Arm.class, (r, task) -> {
-                r.participant.copy.armed = task.holds();
-                r.end(task, "");
-            })
-            .on(MirrorTask.Release.class, (r, task) -> {
-                r.mirror().release(r.participant, task.link(), task.discardable());
-                r.end(task, "");
-            })
-            .on(MirrorTask.Open.class, Replication::open)
-            .on(MirrorTask.Connect.class, Replication::connect)
-            .on(MirrorTask.Begin.class, (r, task) -> r.end(task, r.mirror().begin(r.participant, task.request())))
-            .on(
-                    MirrorTask.Confirm.class,
-                    (r, task) -> r.end(task, r.mirror().confirm(r.participant, task.claim(), task.link())))
-            .on(MirrorTask.Close.class, (r, task) -> r.endLinkIf(task.appliesTo(r.state()), task))
-            .on(MirrorTask.Drop.class, (r, task) -> r.endLinkIf(task.appliesTo(r.state()), task))
-            .on(MirrorTask.EndLinks.class, (r, task) -> {
-                r.mirror().endAtOnce(r.participant, task.links().get(0).name());
-                r.end(task, "");
-            })
-            .on(MirrorTask.Destroy.class, (r, task) -> r.end(task, "the simulator destroys no volume"))
-            .complete();
 
     private final Participant participant;
     private final World world;
@@ -97,7 +55,7 @@ final class Replication {
                     world.rules.replication(participant.name, participant.group.name(), memory, input);
             memory = result.memory();
             unsettled = result.unsettled();
-            result.effects().forEach(effect -> EFFECTS.accept(this, effect));
+            result.effects().forEach(this::carryOut);
         }
     }
 
@@ -132,8 +90,42 @@ final class Replication {
         world.deliver(participant.node, other.node, () -> other.replication.take(new MirrorInput.Received(message)));
     }
 
-    private void run(MirrorTask task) {
-        TASKS.accept(this, task);
+    private void carryOut(MirrorEffect effect) {
+        switch (effect) {
+            case MirrorEffect.Send it -> send(it.to(), it.message());
+            case MirrorEffect.Read _ -> read();
+            case MirrorEffect.Publish it -> participant.take(new Input.Mirrors(it.states()));
+            case MirrorEffect.Run it -> participant.node.later(1 + world.randomInt(30), () -> run(it.task()));
+            case MirrorEffect.Warn it -> world.log(participant.name + " warns: " + it.text());
+        }
+    }
+
+    private void run(MirrorTask request) {
+        switch (request) {
+            case MirrorTask.Serve task -> {
+                participant.copy.timedHold = task.holdsWrites();
+                end(task, "");
+            }
+            case MirrorTask.Arm task -> {
+                participant.copy.armed = task.holds();
+                end(task, "");
+            }
+            case MirrorTask.Release task -> {
+                mirror().release(participant, task.link(), task.discardable());
+                end(task, "");
+            }
+            case MirrorTask.Open task -> open(task);
+            case MirrorTask.Connect task -> connect(task);
+            case MirrorTask.Begin task -> end(task, mirror().begin(participant, task.request()));
+            case MirrorTask.Confirm task -> end(task, mirror().confirm(participant, task.claim(), task.link()));
+            case MirrorTask.Close task -> endLinkIf(task.appliesTo(state()), task);
+            case MirrorTask.Drop task -> endLinkIf(task.appliesTo(state()), task);
+            case MirrorTask.EndLinks task -> {
+                mirror().endAtOnce(participant, task.links().get(0).name());
+                end(task, "");
+            }
+            case MirrorTask.Destroy task -> end(task, "the simulator destroys no volume");
+        }
     }
 
     private void end(MirrorTask task, String error) {

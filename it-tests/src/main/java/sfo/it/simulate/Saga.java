@@ -374,48 +374,48 @@ final class Saga {
     }
 
     private void runEffect(SagaEffect effect) {
-        if (effect instanceof SagaEffect.TakeCheckpoint) {
-            participant.node.later(5 + participant.world.randomInt(40), () -> {
-                Map<String, Facts> before = new HashMap<>();
-                for (Step step : state.plan().steps()) {
-                    if (!step.resource().isProof()) {
-                        before.put(step.id(), participant.host.inspect(step));
+        switch (effect) {
+            case SagaEffect.TakeCheckpoint _ ->
+                participant.node.later(5 + participant.world.randomInt(40), () -> {
+                    Map<String, Facts> before = new HashMap<>();
+                    for (Step step : state.plan().steps()) {
+                        if (!step.resource().isProof()) {
+                            before.put(step.id(), participant.host.inspect(step));
+                        }
                     }
-                }
-                take(new SagaInput.CheckpointTaken(Map.copyOf(before), ""));
-            });
-        } else if (effect instanceof SagaEffect.Apply a) {
-            participant.host.apply(this, id, a.step(), false);
-        } else if (effect instanceof SagaEffect.Settle a) {
-            participant.host.apply(this, id, a.step(), true);
-        } else if (effect instanceof SagaEffect.Revert a) {
-            participant.node.later(
-                    300L * a.failures(), () -> participant.host.revert(this, id, a.step(), state.goesBackTo(a.step())));
-        } else if (effect instanceof SagaEffect.Check a) {
-            participant.node.later(
-                    5 + participant.world.randomInt(60),
-                    () -> take(new SagaInput.Checked(a.done().stream()
-                            // The check can also fail because a busy host times out or a server has exited.
-                            .filter(step -> !participant.host.holds(step) || participant.world.mishap(0.01))
-                            .map(step -> step.resource().title())
-                            .findFirst()
-                            .orElse(""))));
-        } else if (effect instanceof SagaEffect.Adjust) {
-            adjusted(state.plan(), state.adjusting().orElseThrow().plan());
-        } else if (effect instanceof SagaEffect.AdjustBack a) {
-            adjustedBack(state.adjusting().orElseThrow().plan(), state.plan(), a.why());
-        } else if (effect instanceof SagaEffect.TellAdjusted a) {
-            pendingAdjust.ifPresent(order -> participant.take(new Input.SagaAdjusted(id, order.id(), a.result())));
-            pendingAdjust = Optional.empty();
-        } else if (effect instanceof SagaEffect.TellReleased) {
-            participant.take(new Input.SagaWantsHandOver(id, state));
-        } else if (effect instanceof SagaEffect.TellPermitStored a) {
-            participant.take(new Input.PermitStored(a.permit()));
-        } else if (effect instanceof SagaEffect.TellEnded) {
-            participant.host.ended(id, state);
-            participant.take(new Input.SagaEnded(id, state));
-        } else if (effect instanceof SagaEffect.TellNeverOpened) {
-            participant.take(new Input.SagaNeverOpened(id));
+                    take(new SagaInput.CheckpointTaken(Map.copyOf(before), ""));
+                });
+            case SagaEffect.Apply a -> participant.host.apply(this, id, a.step(), false);
+            case SagaEffect.Settle a -> participant.host.apply(this, id, a.step(), true);
+            case SagaEffect.Revert a ->
+                participant.node.later(
+                        300L * a.failures(),
+                        () -> participant.host.revert(this, id, a.step(), state.goesBackTo(a.step())));
+            case SagaEffect.Check a ->
+                participant.node.later(
+                        5 + participant.world.randomInt(60),
+                        () -> take(new SagaInput.Checked(a.done().stream()
+                                // The check can also fail because a busy host times out or a server has exited.
+                                .filter(step -> !participant.host.holds(step) || participant.world.mishap(0.01))
+                                .map(step -> step.resource().title())
+                                .findFirst()
+                                .orElse(""))));
+            case SagaEffect.Adjust _ ->
+                adjusted(state.plan(), state.adjusting().orElseThrow().plan());
+            case SagaEffect.AdjustBack a ->
+                adjustedBack(state.adjusting().orElseThrow().plan(), state.plan(), a.why());
+            case SagaEffect.TellAdjusted a -> {
+                pendingAdjust.ifPresent(order -> participant.take(new Input.SagaAdjusted(id, order.id(), a.result())));
+                pendingAdjust = Optional.empty();
+            }
+            case SagaEffect.TellReleased _ -> participant.take(new Input.SagaWantsHandOver(id, state));
+            case SagaEffect.TellPermitStored a -> participant.take(new Input.PermitStored(a.permit()));
+            case SagaEffect.TellEnded _ -> {
+                participant.host.ended(id, state);
+                participant.take(new Input.SagaEnded(id, state));
+            }
+            case SagaEffect.TellNeverOpened _ -> participant.take(new Input.SagaNeverOpened(id));
+            case SagaEffect.TellMoved _ -> {}
         }
     }
 

@@ -2,7 +2,6 @@ package sfo.protocol.control;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.protocol.model.Invalid;
@@ -23,10 +22,6 @@ public record Answer(
         List<Reason> reasons,
         Optional<Object> body,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Problem> problem) {
-    public Answer {
-        problem = Objects.requireNonNullElse(problem, Optional.empty());
-    }
-
     public Answer(ExitCode exit, String text, List<Reason> reasons, Optional<Object> body) {
         this(exit, text, reasons, body, Optional.empty());
     }

@@ -47,10 +47,6 @@ public final class Views {
             List<MemberView> members,
             List<GroupView> groups,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Engine> defaultEngine) {
-        public StatusView {
-            defaultEngine = Objects.requireNonNullElse(defaultEngine, Optional.empty());
-        }
-
         public StatusView withBackups(List<BackupView> all) {
             return new StatusView(
                     appliance,
@@ -95,11 +91,6 @@ public final class Views {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Drill> drill,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Health> health,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean moved) {
-        public GroupView {
-            drill = Objects.requireNonNullElse(drill, Optional.empty());
-            health = Objects.requireNonNullElse(health, Optional.empty());
-        }
-
         /** Returns a copy with the result of this appliance's last drill. */
         public GroupView withDrill(Optional<Drill> last) {
             return new GroupView(
@@ -192,7 +183,6 @@ public final class Views {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean moved,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String appliance) {
         public SagaView {
-            handOverStarted = Objects.requireNonNullElse(handOverStarted, Optional.empty());
             appliance = Objects.requireNonNullElse(appliance, "");
         }
 

@@ -7,8 +7,8 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -107,8 +107,6 @@ public record AutoService(
     }
 
     public AutoService {
-        keepDeleted = Objects.requireNonNullElse(keepDeleted, Optional.empty());
-        secrets = Objects.requireNonNullElse(secrets, Optional.empty());
         atLeast("days to keep deleted files", keepDeleted.orElse(0));
         Names.name("auto-service", name);
         Names.name("volume", volume);
@@ -184,96 +182,69 @@ public record AutoService(
 
     /** A copy that is enabled or disabled as of {@code at}. */
     public AutoService enabled(boolean is, Instant at) {
-        return new AutoService(
-                name,
-                kind,
-                volume,
-                schedule,
-                zone,
-                retention,
-                path,
-                destination,
-                deletes,
-                selection,
-                is,
-                at,
-                keepDeleted,
-                secrets);
+        return copy(draft -> {
+            draft.enabled = is;
+            draft.since = at;
+        });
     }
 
     /** Returns a copy with the given options. An empty argument keeps the current value. */
     public AutoService withCopyOptions(Optional<Integer> days, Optional<Boolean> withSecrets) {
-        return new AutoService(
-                name,
-                kind,
-                volume,
-                schedule,
-                zone,
-                retention,
-                path,
-                destination,
-                deletes,
-                selection,
-                enabled,
-                since,
-                days.or(() -> keepDeleted),
-                withSecrets.or(() -> secrets));
+        return copy(draft -> {
+            draft.keepDeleted = days.or(() -> keepDeleted);
+            draft.secrets = withSecrets.or(() -> secrets);
+        });
     }
 
     /** Returns a copy that deletes files at the destination, or does not. Deleted files are kept by default. */
     public AutoService withDeletes(boolean is) {
-        return new AutoService(
-                name,
-                kind,
-                volume,
-                schedule,
-                zone,
-                retention,
-                path,
-                destination,
-                is,
-                selection,
-                enabled,
-                since,
-                keepDeleted.or(() -> Optional.of(KEEP_DAYS).filter(any -> is)),
-                secrets);
+        return copy(draft -> {
+            draft.deletes = is;
+            draft.keepDeleted = keepDeleted.or(() -> Optional.of(KEEP_DAYS).filter(any -> is));
+        });
     }
 
     public AutoService withRetention(Retention limits) {
-        return new AutoService(
-                name,
-                kind,
-                volume,
-                schedule,
-                zone,
-                limits,
-                path,
-                destination,
-                deletes,
-                selection,
-                enabled,
-                since,
-                keepDeleted,
-                secrets);
+        return copy(draft -> draft.retention = limits);
     }
 
     /** Runs that the new schedule had before {@code now} are not made up. */
     public AutoService withSchedule(String times, Instant now) {
+        return copy(draft -> {
+            draft.schedule = times;
+            draft.since = now;
+        });
+    }
+
+    /** The fields that {@link #copy} can change. */
+    private final class Draft {
+        String schedule = schedule();
+        Retention retention = retention();
+        boolean deletes = deletes();
+        boolean enabled = enabled();
+        Instant since = since();
+        Optional<Integer> keepDeleted = keepDeleted();
+        Optional<Boolean> secrets = secrets();
+    }
+
+    private AutoService copy(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
         return new AutoService(
                 name,
                 kind,
                 volume,
-                times,
+                draft.schedule,
                 zone,
-                retention,
+                draft.retention,
                 path,
                 destination,
-                deletes,
+                draft.deletes,
                 selection,
-                enabled,
-                now,
-                keepDeleted,
-                secrets);
+                draft.enabled,
+                draft.since,
+                draft.keepDeleted,
+                draft.secrets);
     }
 
     /** A copy with the defaults for a newly created service. Services from earlier releases have different defaults. */

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -89,13 +88,6 @@ public record GroupDefinition(
         List<GroupUser> removedUsers) {
     /** The range of version numbers reserved for each claim generation. */
     private static final long CHANGES = 1_000_000;
-
-    public GroupDefinition {
-        autoFailover = Objects.requireNonNullElse(autoFailover, Optional.empty());
-        drills = Objects.requireNonNullElse(drills, Optional.empty());
-        tiebreaker = Objects.requireNonNullElse(tiebreaker, Optional.empty());
-        servers = Objects.requireNonNullElse(servers, Optional.empty());
-    }
 
     /** Like the previous constructor, but also without a lease. */
     public GroupDefinition(

@@ -2,7 +2,6 @@ package sfo.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -36,10 +35,7 @@ public record MirrorState(
 
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<OtherCopies> copies) {
     public MirrorState {
-        copies = Objects.requireNonNullElse(copies, Optional.<OtherCopies>empty())
-                .filter(it -> !it.equals(OtherCopies.NONE));
-        resync = Objects.requireNonNullElse(resync, Optional.empty());
-        hold = Objects.requireNonNullElse(hold, Optional.empty());
+        copies = copies.filter(it -> !it.equals(OtherCopies.NONE));
     }
 
     /** A state without resync progress. */
@@ -86,47 +82,25 @@ public record MirrorState(
 
     /** A copy with another detail. */
     public MirrorState explained(String why) {
-        return new MirrorState(
-                group, volume, role, claim, sync, since, earlier, bytesBehind, link, why, resync, hold, copies);
+        return with(why, resync, hold, copies);
     }
 
     public MirrorState withResync(Optional<ResyncProgress> progress) {
-        return new MirrorState(
-                group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, progress, hold, copies);
+        return with(detail, progress, hold, copies);
     }
 
     public MirrorState withHold(Hold next) {
-        return new MirrorState(
-                group,
-                volume,
-                role,
-                claim,
-                sync,
-                since,
-                earlier,
-                bytesBehind,
-                link,
-                detail,
-                resync,
-                Optional.of(next),
-                copies);
+        return with(detail, resync, Optional.of(next), copies);
     }
 
     public MirrorState withCopies(OtherCopies next) {
+        return with(detail, resync, hold, Optional.of(next));
+    }
+
+    private MirrorState with(
+            String why, Optional<ResyncProgress> progress, Optional<Hold> held, Optional<OtherCopies> others) {
         return new MirrorState(
-                group,
-                volume,
-                role,
-                claim,
-                sync,
-                since,
-                earlier,
-                bytesBehind,
-                link,
-                detail,
-                resync,
-                hold,
-                Optional.of(next));
+                group, volume, role, claim, sync, since, earlier, bytesBehind, link, why, progress, held, others);
     }
 
     public OtherCopies otherCopies() {

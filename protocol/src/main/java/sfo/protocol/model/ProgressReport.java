@@ -2,7 +2,6 @@ package sfo.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -19,7 +18,6 @@ public record ProgressReport(
         boolean reading,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<VoterProgress> voter) {
     public ProgressReport {
-        voter = Objects.requireNonNullElse(voter, Optional.empty());
         copies = Map.copyOf(copies);
     }
 }

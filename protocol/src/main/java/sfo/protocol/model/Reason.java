@@ -30,7 +30,6 @@ public record Reason(
                 ? FRACTION_OF_SECOND.matcher(text).replaceAll("Z")
                 : text;
         resource = Objects.requireNonNullElse(resource, "");
-        seconds = Objects.requireNonNullElse(seconds, Optional.empty());
     }
 
     public Reason(String code, Weight weight, String text, String mend) {

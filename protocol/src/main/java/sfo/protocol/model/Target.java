@@ -1,7 +1,6 @@
 package sfo.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -17,11 +16,6 @@ public record Target(
         String export,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tunnelKey,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Integer> nodeId) {
-    public Target {
-        tunnelKey = Objects.requireNonNullElse(tunnelKey, Optional.empty());
-        nodeId = Objects.requireNonNullElse(nodeId, Optional.empty());
-    }
-
     public Target(String volume, String host, int port, String export, Optional<String> tunnelKey) {
         this(volume, host, port, export, tunnelKey, Optional.empty());
     }

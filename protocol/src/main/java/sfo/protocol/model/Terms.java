@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,10 +24,6 @@ public record Terms(
         List<String> witnesses,
         Optional<Lease> lease,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Tiebreaker> tiebreaker) {
-    public Terms {
-        tiebreaker = Objects.requireNonNullElse(tiebreaker, Optional.empty());
-    }
-
     public Terms withTiebreaker(Optional<Tiebreaker> share) {
         return new Terms(home, members, witnesses, lease, share);
     }

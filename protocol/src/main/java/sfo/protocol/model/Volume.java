@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -93,7 +92,6 @@ public record Volume(
     }
 
     public Volume {
-        managedDrbd = Objects.requireNonNullElse(managedDrbd, Optional.empty());
         Names.name("volume", name);
         boolean sized = !(VolumeKind.of(backing.values()) instanceof VolumeKind.BySnapshots);
         if (sized && bytes < 16L << 20) {

@@ -2,7 +2,6 @@ package sfo.protocol.peer;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import sfo.protocol.model.Problem;
 
@@ -54,10 +53,6 @@ public record ForwardedCommand(String id, Optional<Start> start, long received, 
             Kind kind,
             String text,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Problem> problem) {
-        public Event {
-            problem = Objects.requireNonNullElse(problem, Optional.empty());
-        }
-
         public Event(Kind kind, String text) {
             this(kind, text, Optional.empty());
         }

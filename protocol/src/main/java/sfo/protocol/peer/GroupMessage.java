@@ -74,12 +74,8 @@ public sealed interface GroupMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Ticket> ticket)
             implements GroupMessage {
         public Beat {
-            ticket = Objects.requireNonNullElse(ticket, Optional.empty());
-            progress = Objects.requireNonNullElse(progress, Optional.empty());
             extensions = Objects.requireNonNullElse(extensions, List.of());
             endedExtensions = Objects.requireNonNullElse(endedExtensions, List.of());
-            health = Objects.requireNonNullElse(health, Optional.empty());
-            replicas = Objects.requireNonNullElse(replicas, Optional.empty());
             leavesFor = Objects.requireNonNullElse(leavesFor, "");
             autoStopped = Objects.requireNonNullElse(autoStopped, "");
         }
@@ -145,7 +141,6 @@ public sealed interface GroupMessage extends PeerMessage {
 
         public Propose {
             heard = Objects.requireNonNullElse(heard, "");
-            basis = Objects.requireNonNullElse(basis, Optional.empty());
         }
     }
 
@@ -165,7 +160,6 @@ public sealed interface GroupMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String refusal)
             implements GroupMessage {
         public Acknowledge {
-            replicas = Objects.requireNonNullElse(replicas, Optional.empty());
             refusal = Objects.requireNonNullElse(refusal, "");
         }
 

@@ -2,7 +2,6 @@ package sfo.protocol.peer;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import sfo.protocol.model.BranchPoint;
 import sfo.protocol.model.Claim;
@@ -29,11 +28,7 @@ public sealed interface MirrorMessage extends PeerMessage {
             Claim claim,
             boolean acceptLoss,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<BranchPoint> branch)
-            implements MirrorMessage {
-        public OpenTarget {
-            branch = Objects.requireNonNullElse(branch, Optional.empty());
-        }
-    }
+            implements MirrorMessage {}
 
     record TargetOpened(String from, String group, Claim claim, Target target) implements MirrorMessage {}
 
@@ -75,12 +70,7 @@ public sealed interface MirrorMessage extends PeerMessage {
             Volume volume,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Secret> secret,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim)
-            implements MirrorMessage, BackingRequest {
-        public CreateReplica {
-            secret = Objects.requireNonNullElse(secret, Optional.empty());
-            claim = Objects.requireNonNullElse(claim, Optional.empty());
-        }
-    }
+            implements MirrorMessage, BackingRequest {}
 
     /**
      * Asks the receiver to check or change a replica's backing, before or after the replica is created.
@@ -93,10 +83,6 @@ public sealed interface MirrorMessage extends PeerMessage {
             Action action,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim)
             implements MirrorMessage, BackingRequest {
-        public PrepareReplica {
-            claim = Objects.requireNonNullElse(claim, Optional.empty());
-        }
-
         public PrepareReplica(String from, String group, Volume volume, Action action) {
             this(from, group, volume, action, Optional.empty());
         }
@@ -131,10 +117,6 @@ public sealed interface MirrorMessage extends PeerMessage {
             Optional<String> refused,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Survey> drbd)
             implements MirrorMessage {
-        public ReplicaCreated {
-            drbd = Objects.requireNonNullElse(drbd, Optional.empty());
-        }
-
         public ReplicaCreated(String from, String group, String volume, Optional<String> refused) {
             this(from, group, volume, refused, Optional.empty());
         }
@@ -166,9 +148,5 @@ public sealed interface MirrorMessage extends PeerMessage {
             String group,
             Volume volume,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim)
-            implements MirrorMessage, BackingRequest {
-        public DestroyReplica {
-            claim = Objects.requireNonNullElse(claim, Optional.empty());
-        }
-    }
+            implements MirrorMessage, BackingRequest {}
 }

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.protocol.model.AutoService;
@@ -466,10 +465,6 @@ public sealed interface Resource {
         public enum Fallback {
             NEIGHBOUR,
             CARRIER
-        }
-
-        public RaisedInterface {
-            fallback = Objects.requireNonNullElse(fallback, Optional.empty());
         }
 
         /** Creates the resource without a fallback, so the gateway must answer. */

@@ -32,50 +32,30 @@ public final class Render {
 
     /** Renders the body of an answer; empty if its type has no text form. */
     public static String any(Object body, Instant now, int width) {
-        if (body instanceof Views.GroupView group) {
-            return groupFully(group, now, width);
-        }
-        if (body instanceof Views.CheckView check) {
-            return OperationTables.check(check, width);
-        }
-        if (body instanceof Views.PlanView plan) {
-            return OperationTables.plan(plan, false, false, width);
-        }
-        if (body instanceof Views.SagaView saga) {
-            return OperationTables.outcome(saga, width);
-        }
-        if (body instanceof Views.DossierView dossier) {
-            return OperationTables.dossier(dossier, width);
-        }
-        if (body instanceof Views.CheckpointView checkpoint) {
-            return OperationTables.checkpoint(checkpoint, width);
-        }
-        if (body instanceof List<?> list) {
-            return list(list, now, width);
-        }
-        return "";
+        return switch (body) {
+            case Views.GroupView group -> groupFully(group, now, width);
+            case Views.CheckView check -> OperationTables.check(check, width);
+            case Views.PlanView plan -> OperationTables.plan(plan, false, false, width);
+            case Views.SagaView saga -> OperationTables.outcome(saga, width);
+            case Views.DossierView dossier -> OperationTables.dossier(dossier, width);
+            case Views.CheckpointView checkpoint -> OperationTables.checkpoint(checkpoint, width);
+            case List<?> list when !list.isEmpty() -> list(list, now, width);
+            default -> "";
+        };
     }
 
     private static String list(List<?> list, Instant now, int width) {
-        if (list.isEmpty()) {
-            return "";
-        }
-        Object first = list.get(0);
-        if (first instanceof Views.MemberView) {
-            return Tables.members(
-                    list.stream().map(Views.MemberView.class::cast).toList(), false, now, width);
-        }
-        if (first instanceof Views.BackupView) {
-            return Tables.backups(
-                    list.stream().map(Views.BackupView.class::cast).toList(), now, width);
-        }
-        if (first instanceof Views.PluginView) {
-            return Tables.plugins(
-                    list.stream().map(Views.PluginView.class::cast).toList(), width);
-        }
-        StringBuilder text = new StringBuilder();
-        list.forEach(body -> text.append(any(body, now, width)));
-        return text.toString();
+        return switch (list.getFirst()) {
+            case Views.MemberView _ -> Tables.members(all(Views.MemberView.class, list), false, now, width);
+            case Views.BackupView _ -> Tables.backups(all(Views.BackupView.class, list), now, width);
+            case Views.PluginView _ -> Tables.plugins(all(Views.PluginView.class, list), width);
+            default -> list.stream().map(body -> any(body, now, width)).collect(Collectors.joining());
+        };
+    }
+
+    /** The elements of an answer's body that is a list. */
+    public static <T> List<T> all(Class<T> type, Object body) {
+        return ((List<?>) body).stream().map(type::cast).toList();
     }
 
     private static String holder(Views.GroupView group) {

@@ -112,84 +112,85 @@ public record GroupState(
      * Applies an event. After a gap in the ordinals this appliance abstains, because a lost event may have been a vote.
      */
     public GroupState apply(GroupEvent event) {
-        Draft next = new Draft(this);
+        Draft next = new Draft();
         long first = event instanceof GroupEvent.Compacted e ? e.first() : event.ordinal();
         if (first != ordinal + 1) {
             next.abstained = Optional.of(abstained.orElse(Instant.EPOCH));
             next.abstains = true;
         }
         next.ordinal = event.ordinal();
-        if (event instanceof GroupEvent.Defined e) {
-            next.definition = Optional.of(e.definition());
-            next.destroyed = false;
-            next.skipped = SkipRules.remaining(e.definition(), skipped);
-        } else if (event instanceof GroupEvent.ClaimKnown e) {
-            next.claim = e.claim();
-            next.movedTo = movedToAfter(e);
-            next.skipped = e.claim().appliance().equals(claim.appliance()) ? skipped : List.of();
-            next.conflict = Optional.empty();
-        } else if (event instanceof GroupEvent.ConflictFound e) {
-            next.conflict = Optional.of(e.other());
-        } else if (event instanceof GroupEvent.Serving e) {
-            next.servingSaga = Optional.of(e.saga());
-            next.servingBoot = e.boot();
-        } else if (event instanceof GroupEvent.Released) {
-            next.serveNothing();
-            next.unmirrored = Set.of();
-        } else if (event instanceof GroupEvent.OperationOpened e) {
-            List<String> more = new ArrayList<>(operations);
-            more.add(e.saga());
-            next.operations = List.copyOf(more);
-            next.permanentOperations = e.expires() ? permanentOperations : more.size();
-            next.openOperation = Optional.of(e.saga());
-            next.returnsTo = e.from();
-        } else if (event instanceof GroupEvent.OperationReopened e) {
-            next.openOperation = Optional.of(e.saga());
-            next.returnsTo = Optional.empty();
-        } else if (event instanceof GroupEvent.OperationEnded) {
-            next.openOperation = Optional.empty();
-            next.returnsTo = Optional.empty();
-        } else if (event instanceof GroupEvent.FellSilent e) {
-            next.lastSigns = with(lastSigns, e.appliance(), e.lastSign());
-        } else if (event instanceof GroupEvent.LookedAt e) {
-            next.deaths = e.dead() ? with(deaths, e.appliance(), e.at()) : without(deaths, e.appliance());
-        } else if (event instanceof GroupEvent.Abstained e) {
-            next.abstained = Optional.of(e.at());
-            next.abstains = true;
-        } else if (event instanceof GroupEvent.CaughtUp) {
-            next.abstains = false;
-        } else if (event instanceof GroupEvent.Leased e) {
-            next.leased = e.claim();
-        } else if (event instanceof GroupEvent.LeaseExtensions e) {
-            next.extensions = e.running();
-        } else if (event instanceof GroupEvent.Overridden e) {
-            next.overridden = Optional.of(e.reason());
-        } else if (event instanceof GroupEvent.OverrideSeen) {
-            next.overridden = Optional.empty();
-        } else if (event instanceof GroupEvent.MirrorWanted e) {
-            Set<String> unwanted = new TreeSet<>(unmirrored);
-            var _ = e.wanted() ? unwanted.remove(e.volume()) : unwanted.add(e.volume());
-            next.unmirrored = Set.copyOf(unwanted);
-        } else if (event instanceof GroupEvent.Skipped e) {
-            next.skipped = e.resources();
-        } else if (event instanceof GroupEvent.AutoFailoverStopped e) {
-            next.autoStop = Optional.of(e);
-        } else if (event instanceof GroupEvent.ReplicaRecorded e) {
-            next.replicas = e.replicas();
-            next.replicasSettled = e.settled();
-        } else if (event instanceof GroupEvent.Unreplicated e) {
-            next.unreplicated = Optional.of(e).filter(any -> !e.members().isEmpty());
-        } else if (event instanceof GroupEvent.Overruled e) {
-            next.overruled = e.settings();
-        } else if (event instanceof GroupEvent.Destroyed) {
-            next.unreplicated = Optional.empty();
-            next.overruled = List.of();
-            next.replicas = ReplicaRecord.NONE;
-            next.replicasSettled = true;
-            next.serveNothing();
-            next.destroyed = true;
-        } else if (!(event instanceof GroupEvent.Compacted)) {
-            throw new IllegalStateException("no rule for " + event);
+        switch (event) {
+            case GroupEvent.Defined e -> {
+                next.definition = Optional.of(e.definition());
+                next.destroyed = false;
+                next.skipped = SkipRules.remaining(e.definition(), skipped);
+            }
+            case GroupEvent.ClaimKnown e -> {
+                next.claim = e.claim();
+                next.movedTo = movedToAfter(e);
+                next.skipped = e.claim().appliance().equals(claim.appliance()) ? skipped : List.of();
+                next.conflict = Optional.empty();
+            }
+            case GroupEvent.ConflictFound e -> next.conflict = Optional.of(e.other());
+            case GroupEvent.Serving e -> {
+                next.servingSaga = Optional.of(e.saga());
+                next.servingBoot = e.boot();
+            }
+            case GroupEvent.Released _ -> {
+                next.serveNothing();
+                next.unmirrored = Set.of();
+            }
+            case GroupEvent.OperationOpened e -> {
+                List<String> more = new ArrayList<>(operations);
+                more.add(e.saga());
+                next.operations = List.copyOf(more);
+                next.permanentOperations = e.expires() ? permanentOperations : more.size();
+                next.openOperation = Optional.of(e.saga());
+                next.returnsTo = e.from();
+            }
+            case GroupEvent.OperationReopened e -> {
+                next.openOperation = Optional.of(e.saga());
+                next.returnsTo = Optional.empty();
+            }
+            case GroupEvent.OperationEnded _ -> {
+                next.openOperation = Optional.empty();
+                next.returnsTo = Optional.empty();
+            }
+            case GroupEvent.FellSilent e -> next.lastSigns = with(lastSigns, e.appliance(), e.lastSign());
+            case GroupEvent.LookedAt e ->
+                next.deaths = e.dead() ? with(deaths, e.appliance(), e.at()) : without(deaths, e.appliance());
+            case GroupEvent.Abstained e -> {
+                next.abstained = Optional.of(e.at());
+                next.abstains = true;
+            }
+            case GroupEvent.CaughtUp _ -> next.abstains = false;
+            case GroupEvent.Leased e -> next.leased = e.claim();
+            case GroupEvent.LeaseExtensions e -> next.extensions = e.running();
+            case GroupEvent.Overridden e -> next.overridden = Optional.of(e.reason());
+            case GroupEvent.OverrideSeen _ -> next.overridden = Optional.empty();
+            case GroupEvent.MirrorWanted e -> {
+                Set<String> unwanted = new TreeSet<>(unmirrored);
+                var _ = e.wanted() ? unwanted.remove(e.volume()) : unwanted.add(e.volume());
+                next.unmirrored = Set.copyOf(unwanted);
+            }
+            case GroupEvent.Skipped e -> next.skipped = e.resources();
+            case GroupEvent.AutoFailoverStopped e -> next.autoStop = Optional.of(e);
+            case GroupEvent.ReplicaRecorded e -> {
+                next.replicas = e.replicas();
+                next.replicasSettled = e.settled();
+            }
+            case GroupEvent.Unreplicated e ->
+                next.unreplicated = Optional.of(e).filter(any -> !e.members().isEmpty());
+            case GroupEvent.Overruled e -> next.overruled = e.settings();
+            case GroupEvent.Destroyed _ -> {
+                next.unreplicated = Optional.empty();
+                next.overruled = List.of();
+                next.replicas = ReplicaRecord.NONE;
+                next.replicasSettled = true;
+                next.serveNothing();
+                next.destroyed = true;
+            }
+            case GroupEvent.Compacted _ -> {}
         }
         return next.state();
     }
@@ -221,62 +222,33 @@ public record GroupState(
     }
 
     /** A mutable builder of the next state. */
-    private static final class Draft {
-        private long ordinal;
-        private Optional<GroupDefinition> definition;
-        private Claim claim;
-        private String movedTo;
-        private Optional<Claim> conflict;
-        private Optional<String> servingSaga;
-        private String servingBoot;
-        private Optional<String> openOperation;
-        private Optional<String> returnsTo;
-        private List<String> operations;
-        private int permanentOperations;
-        private Map<String, Instant> lastSigns;
-        private Map<String, Instant> deaths;
-        private Optional<Instant> abstained;
-        private boolean abstains;
-        private Claim leased;
-        private List<LeaseExtension.Stored> extensions;
-        private Optional<String> overridden;
-        private Set<String> unmirrored;
-        private List<String> skipped;
-        private Optional<GroupEvent.AutoFailoverStopped> autoStop;
-        private ReplicaRecord replicas;
-        private boolean replicasSettled;
-        private Optional<GroupEvent.Unreplicated> unreplicated;
-        private List<String> overruled;
-        private boolean destroyed;
-
-        Draft(GroupState from) {
-            ordinal = from.ordinal;
-            definition = from.definition;
-            claim = from.claim;
-            movedTo = from.movedTo;
-            conflict = from.conflict;
-            servingSaga = from.servingSaga;
-            servingBoot = from.servingBoot;
-            openOperation = from.openOperation;
-            returnsTo = from.returnsTo;
-            operations = from.operations;
-            permanentOperations = from.permanentOperations;
-            lastSigns = from.lastSigns;
-            deaths = from.deaths;
-            abstained = from.abstained;
-            abstains = from.abstains;
-            leased = from.leased;
-            extensions = from.extensions;
-            overridden = from.overridden;
-            unmirrored = from.unmirrored;
-            skipped = from.skipped;
-            autoStop = from.autoStop;
-            replicas = from.replicas;
-            replicasSettled = from.replicasSettled;
-            unreplicated = from.unreplicated;
-            overruled = from.overruled;
-            destroyed = from.destroyed;
-        }
+    private final class Draft {
+        long ordinal = ordinal();
+        Optional<GroupDefinition> definition = definition();
+        Claim claim = claim();
+        String movedTo = movedTo();
+        Optional<Claim> conflict = conflict();
+        Optional<String> servingSaga = servingSaga();
+        String servingBoot = servingBoot();
+        Optional<String> openOperation = openOperation();
+        Optional<String> returnsTo = returnsTo();
+        List<String> operations = operations();
+        int permanentOperations = permanentOperations();
+        Map<String, Instant> lastSigns = lastSigns();
+        Map<String, Instant> deaths = deaths();
+        Optional<Instant> abstained = abstained();
+        boolean abstains = abstains();
+        Claim leased = leased();
+        List<LeaseExtension.Stored> extensions = extensions();
+        Optional<String> overridden = overridden();
+        Set<String> unmirrored = unmirrored();
+        List<String> skipped = skipped();
+        Optional<GroupEvent.AutoFailoverStopped> autoStop = autoStop();
+        ReplicaRecord replicas = replicas();
+        boolean replicasSettled = replicasSettled();
+        Optional<GroupEvent.Unreplicated> unreplicated = unreplicated();
+        List<String> overruled = overruled();
+        boolean destroyed = destroyed();
 
         void serveNothing() {
             servingSaga = Optional.empty();

@@ -2,14 +2,12 @@ package sfo.agent.rules.member;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Conclusion;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.member.core.DecisionContext;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.failover.AutomaticFailover;
@@ -21,31 +19,8 @@ import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Builds this member's heartbeats from its state machines, and passes each peer heartbeat to those state machines. */
 final class Heartbeats {
-    private static final BiConsumer<Sender, Conclusion> CONCLUSIONS = new Dispatch<Conclusion, Sender>(Conclusion.class)
-            .on(Conclusion.Adopt.class, (s, adopt) -> s.m.claims.adopt(adopt.claim(), "reported by " + s.peer))
-            .on(Conclusion.Conflict.class, (s, conflict) -> s.m.claims.onConflict(conflict.other()))
-            .on(Conclusion.Release.class, (s, release) -> s.m.sagas.release())
-            .on(Conclusion.Confirmed.class, (s, confirmed) -> s.m.resume.onConfirmed(confirmation(s)))
-            .on(Conclusion.AskDefinition.class, (s, ask) -> s.m.context.askDefinition(s.peer))
-            .on(Conclusion.SendDefinition.class, (s, send) -> s.m.context.sendDefinition(s.peer))
-            .on(Conclusion.PermitUsed.class, (s, used) -> s.m.giver.commit(s.peer + " is serving the group"))
-            .on(
-                    Conclusion.PermitUnused.class,
-                    (s, _) -> s.m.giver.onUnused(
-                            s.peer,
-                            s.peer + " did not take over; for the cause, on " + s.peer + ", run: sfo history "
-                                    + s.m.context.group()))
-            .complete();
-
-    private record Sender(Machines m, String peer) {}
 
     private Heartbeats() {}
-
-    private static String confirmation(Sender sender) {
-        return sender.m.context.claim().isCeded()
-                ? "the former active appliance ceded the group after a fault of its storage"
-                : sender.peer + " confirmed the claim";
-    }
 
     static void receive(Machines m, Beat beat) {
         DecisionContext context = m.context;
@@ -123,16 +98,33 @@ final class Heartbeats {
 
     private static void conclude(Machines m, Beat beat) {
         DecisionContext context = m.context;
+        String peer = beat.from();
         Claim highest = beat.claim().compareTo(context.claim()) > 0 ? beat.claim() : context.claim();
         long confirmations = highest.appliance().equals(context.self()) ? m.election.confirmations(highest) : 0;
         for (Conclusion conclusion : GroupRules.onBeat(
                 context.journal(), context.self(), context.me().boot(), m.giver.permit(), beat, confirmations)) {
-            if (conclusion instanceof Conclusion.Confirmed) {
-                // Store the replica vote record at this point: it depends on the claim that was just adopted, and
-                // resuming depends on the record.
-                m.vote.onHeartbeat(beat);
+            switch (conclusion) {
+                case Conclusion.Adopt adopt -> m.claims.adopt(adopt.claim(), "reported by " + peer);
+                case Conclusion.Conflict conflict -> m.claims.onConflict(conflict.other());
+                case Conclusion.Release _ -> m.sagas.release();
+                case Conclusion.Confirmed _ -> {
+                    // Store the replica vote record at this point: it depends on the claim that was just adopted, and
+                    // resuming depends on the record.
+                    m.vote.onHeartbeat(beat);
+                    m.resume.onConfirmed(
+                            context.claim().isCeded()
+                                    ? "the former active appliance ceded the group after a fault of its storage"
+                                    : peer + " confirmed the claim");
+                }
+                case Conclusion.AskDefinition _ -> context.askDefinition(peer);
+                case Conclusion.SendDefinition _ -> context.sendDefinition(peer);
+                case Conclusion.PermitUsed _ -> m.giver.commit(peer + " is serving the group");
+                case Conclusion.PermitUnused _ ->
+                    m.giver.onUnused(
+                            peer,
+                            peer + " did not take over; for the cause, on " + peer + ", run: sfo history "
+                                    + context.group());
             }
-            CONCLUSIONS.accept(new Sender(m, beat.from()), conclusion);
         }
         m.vote.onHeartbeat(beat);
     }

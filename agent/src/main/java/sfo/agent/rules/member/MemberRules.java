@@ -2,9 +2,7 @@ package sfo.agent.rules.member;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupState;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
@@ -17,95 +15,13 @@ import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Routes each input, peer message and signal to the state machines that it concerns. */
 public final class MemberRules {
-    private static final BiConsumer<Machines, GroupMessage> MESSAGES = new Dispatch<GroupMessage, Machines>(
-                    GroupMessage.class)
-            .on(Beat.class, Heartbeats::receive)
-            .on(GroupMessage.AskDefinition.class, (m, message) -> m.context.sendDefinition(message.from()))
-            .on(GroupMessage.Definition.class, (m, message) -> m.definitions.onDefinition(message))
-            .on(GroupMessage.DefinitionKept.class, (m, message) -> m.change.onStored(message))
-            .on(GroupMessage.Destroyed.class, (m, message) -> m.definitions.onDestroyed(message))
-            .on(GroupMessage.Propose.class, MemberRules::onProposal)
-            .on(GroupMessage.Acknowledge.class, MemberRules::onVote)
-            .on(GroupMessage.OfferPermit.class, (m, message) -> m.receiver.onOffer(message))
-            .on(GroupMessage.AskPermit.class, (m, message) -> m.giver.onPermitRequested(message))
-            .on(
-                    GroupMessage.Permit.class,
-                    (m, message) -> m.receiver.onPermit(message).ifPresent(m.forwarding::follow))
-            .on(GroupMessage.Opened.class, (m, message) -> m.giver.onOpened(message))
-            .on(GroupMessage.NotOpened.class, (m, message) -> m.giver.onNotOpened(message))
-            .on(
-                    GroupMessage.Forward.class,
-                    (m, message) -> m.forwarding.accept(message).ifPresent(in -> OperatorRequests.submit(m, in)))
-            .on(GroupMessage.ForwardProgress.class, (m, message) -> m.forwarding.onProgress(message))
-            .on(GroupMessage.ForwardResult.class, (m, message) -> m.forwarding.onResult(message))
-            .complete();
-
-    private static final BiConsumer<Machines, Input> INPUTS = new Dispatch<Input, Machines>(Input.class)
-            .on(Input.Received.class, (m, in) -> onMessage(m, in.message()))
-            .on(Input.Hello.class, Heartbeats::onHello)
-            .on(Input.Tick.class, (m, in) -> onTick(m))
-            .on(Input.Wake.class, (m, in) -> onWake(m))
-            .on(Input.Request.class, OperatorRequests::submit)
-            .on(Input.MirrorRequest.class, (m, in) -> m.replicas.onRequest(in))
-            .on(Input.Mirrors.class, (m, in) -> onMirrors(m, in.states()))
-            .on(Input.Connected.class, (m, in) -> m.liveness.onConnections(in.connections()))
-            .on(Input.HeartbeatMissed.class, (m, in) -> m.liveness.probe(in.appliance()))
-            .on(Input.Probed.class, (m, in) -> m.liveness.onProbed(in, m.replicas.isProofUsable(in.at())))
-            .on(Input.ContactOverdue.class, (m, in) -> m.isolation.onOverdue())
-            .on(Input.ContactProbed.class, (m, in) -> m.isolation.onProbed(in))
-            .on(Input.IsolationSet.class, (m, in) -> m.isolation.onSet(in))
-            .on(Input.Assessed.class, OperatorRequests::onAssessed)
-            .on(Input.Fenced.class, MemberRules::onFenced)
-            .on(Input.PeerClaims.class, (m, in) -> m.resume.onPeerClaims(in))
-            .on(Input.MountsInspected.class, (m, in) -> m.preparation.onMountsInspected(in))
-            .on(Input.SagaWantsHandOver.class, (m, in) -> m.giver.onReleased(in))
-            .on(Input.TargetsOpened.class, (m, in) -> m.giver.onTargetsOpened(in))
-            .on(Input.PermitStored.class, (m, in) -> m.giver.onPermitStored(in.permit()))
-            .on(Input.ReceiverProbed.class, (m, in) -> m.giver.onReceiverProbed(in))
-            .on(Input.SagaAdjusted.class, (m, in) -> m.change.onAdjusted(in))
-            .on(Input.SagaServes.class, (m, in) -> m.change.onSagaServes(in))
-            .on(Input.ServerEnded.class, (m, in) -> m.health.inspectSoon())
-            .on(Input.ResourcesProbed.class, (m, in) -> m.escalation.onInspected(in))
-            .on(Input.HealthChecked.class, (m, in) -> {
-                m.health.onChecked(in);
-                m.escalation.onChecked();
-            })
-            .on(Input.ProgressStored.class, (m, in) -> m.progress.onStored(in))
-            .on(Input.ProgressRead.class, (m, in) -> {
-                m.progress.onRead(in);
-                pollOperation(m);
-            })
-            .on(Input.ShareObserved.class, (m, in) -> m.tiebreaker.onObserved(in, m.giver.isGiving()))
-            .on(Input.TokenTried.class, (m, in) -> {
-                m.tiebreaker.onTried(in);
-                m.giver.pollTiebreaker();
-                pollOperation(m);
-            })
-            .on(Input.Repaired.class, (m, in) -> m.health.onRepaired(in))
-            .on(Input.Reapplied.class, (m, in) -> m.health.onReapplied(in))
-            .on(Input.SagaRead.class, OperatorRequests::onSagaRead)
-            .on(Input.SagaEnded.class, (m, in) -> SagaOutcomes.onEnded(m, in.saga(), in.state()))
-            .on(Input.SagaNeverOpened.class, (m, in) -> Recovery.onSagaNeverOpened(m, in.saga()))
-            .on(Input.JournalRead.class, (m, in) -> Recovery.onJournalRead(m))
-            .on(Input.StopRequested.class, (m, in) -> m.stop.onRequested())
-            .on(Input.LeaseWritten.class, (m, in) -> m.extensions.onLeaseWritten(in.nanos()))
-            .on(Input.Stopped.class, (m, in) -> Recovery.onStopped(m))
-            .on(Input.EffectFailed.class, (m, in) -> Recovery.onEffectFailed(m, in.error()))
-            .complete();
-
-    private static final BiConsumer<Machines, Signal> SIGNALS = new Dispatch<Signal, Machines>(Signal.class)
-            .on(Signal.Finishing.class, (m, signal) -> m.automatic.onFinishing(signal.answer()))
-            .on(Signal.HandingOver.class, (m, signal) -> m.automatic.onHandingOver())
-            .on(Signal.HeartbeatDue.class, (m, signal) -> Heartbeats.send(m))
-            .on(Signal.StandbyChanged.class, (m, signal) -> m.preparation.resync(signal.standby()))
-            .complete();
 
     private MemberRules() {}
 
     /** @param memory the in-memory state after the previous decision, or {@link Memory#fresh} */
     public static Decision on(Member me, GroupState journal, Memory memory, Moment now, Input input) {
-        Machines m = new Machines(me, journal, memory, now, SIGNALS);
-        INPUTS.accept(m, input);
+        Machines m = new Machines(me, journal, memory, now, MemberRules::onSignal);
+        onInput(m, input);
         m.isolation.poll();
         m.progress.poll();
         m.vote.poll();
@@ -123,10 +39,92 @@ public final class MemberRules {
         return new Decision(m.memory(), m.context.events(), List.copyOf(effects));
     }
 
-    private static void onMessage(Machines m, GroupMessage message) {
-        if (!message.from().equals(m.context.self())) {
-            m.liveness.onMessage(message.from());
-            MESSAGES.accept(m, message);
+    private static void onInput(Machines m, Input input) {
+        switch (input) {
+            case Input.Received in -> onMessage(m, in.message());
+            case Input.Hello in -> Heartbeats.onHello(m, in);
+            case Input.Tick _ -> onTick(m);
+            case Input.Wake _ -> onWake(m);
+            case Input.Request in -> OperatorRequests.submit(m, in);
+            case Input.MirrorRequest in -> m.replicas.onRequest(in);
+            case Input.Mirrors in -> onMirrors(m, in.states());
+            case Input.Connected in -> m.liveness.onConnections(in.connections());
+            case Input.HeartbeatMissed in -> m.liveness.probe(in.appliance());
+            case Input.Probed in -> m.liveness.onProbed(in, m.replicas.isProofUsable(in.at()));
+            case Input.ContactOverdue _ -> m.isolation.onOverdue();
+            case Input.ContactProbed in -> m.isolation.onProbed(in);
+            case Input.IsolationSet in -> m.isolation.onSet(in);
+            case Input.Assessed in -> OperatorRequests.onAssessed(m, in);
+            case Input.Fenced in -> onFenced(m, in);
+            case Input.PeerClaims in -> m.resume.onPeerClaims(in);
+            case Input.MountsInspected in -> m.preparation.onMountsInspected(in);
+            case Input.SagaWantsHandOver in -> m.giver.onReleased(in);
+            case Input.TargetsOpened in -> m.giver.onTargetsOpened(in);
+            case Input.PermitStored in -> m.giver.onPermitStored(in.permit());
+            case Input.ReceiverProbed in -> m.giver.onReceiverProbed(in);
+            case Input.SagaAdjusted in -> m.change.onAdjusted(in);
+            case Input.SagaServes in -> m.change.onSagaServes(in);
+            case Input.ServerEnded _ -> m.health.inspectSoon();
+            case Input.ResourcesProbed in -> m.escalation.onInspected(in);
+            case Input.HealthChecked in -> {
+                m.health.onChecked(in);
+                m.escalation.onChecked();
+            }
+            case Input.ProgressStored in -> m.progress.onStored(in);
+            case Input.ProgressRead in -> {
+                m.progress.onRead(in);
+                pollOperation(m);
+            }
+            case Input.ShareObserved in -> m.tiebreaker.onObserved(in, m.giver.isGiving());
+            case Input.TokenTried in -> {
+                m.tiebreaker.onTried(in);
+                m.giver.pollTiebreaker();
+                pollOperation(m);
+            }
+            case Input.Repaired in -> m.health.onRepaired(in);
+            case Input.Reapplied in -> m.health.onReapplied(in);
+            case Input.SagaRead in -> OperatorRequests.onSagaRead(m, in);
+            case Input.SagaEnded in -> SagaOutcomes.onEnded(m, in.saga(), in.state());
+            case Input.SagaNeverOpened in -> Recovery.onSagaNeverOpened(m, in.saga());
+            case Input.JournalRead _ -> Recovery.onJournalRead(m);
+            case Input.StopRequested _ -> m.stop.onRequested();
+            case Input.LeaseWritten in -> m.extensions.onLeaseWritten(in.nanos());
+            case Input.Stopped _ -> Recovery.onStopped(m);
+            case Input.EffectFailed in -> Recovery.onEffectFailed(m, in.error());
+        }
+    }
+
+    private static void onMessage(Machines m, GroupMessage received) {
+        if (received.from().equals(m.context.self())) {
+            return;
+        }
+        m.liveness.onMessage(received.from());
+        switch (received) {
+            case Beat message -> Heartbeats.receive(m, message);
+            case GroupMessage.AskDefinition message -> m.context.sendDefinition(message.from());
+            case GroupMessage.Definition message -> m.definitions.onDefinition(message);
+            case GroupMessage.DefinitionKept message -> m.change.onStored(message);
+            case GroupMessage.Destroyed message -> m.definitions.onDestroyed(message);
+            case GroupMessage.Propose message -> onProposal(m, message);
+            case GroupMessage.Acknowledge message -> onVote(m, message);
+            case GroupMessage.OfferPermit message -> m.receiver.onOffer(message);
+            case GroupMessage.AskPermit message -> m.giver.onPermitRequested(message);
+            case GroupMessage.Permit message -> m.receiver.onPermit(message).ifPresent(m.forwarding::follow);
+            case GroupMessage.Opened message -> m.giver.onOpened(message);
+            case GroupMessage.NotOpened message -> m.giver.onNotOpened(message);
+            case GroupMessage.Forward message ->
+                m.forwarding.accept(message).ifPresent(in -> OperatorRequests.submit(m, in));
+            case GroupMessage.ForwardProgress message -> m.forwarding.onProgress(message);
+            case GroupMessage.ForwardResult message -> m.forwarding.onResult(message);
+        }
+    }
+
+    private static void onSignal(Machines m, Signal signal) {
+        switch (signal) {
+            case Signal.Finishing it -> m.automatic.onFinishing(it.answer());
+            case Signal.HandingOver _ -> m.automatic.onHandingOver();
+            case Signal.HeartbeatDue _ -> Heartbeats.send(m);
+            case Signal.StandbyChanged it -> m.preparation.resync(it.standby());
         }
     }
 

@@ -1,11 +1,9 @@
 package sfo.agent.rules.member;
 
 import java.util.Optional;
-import java.util.function.BiConsumer;
 import sfo.agent.rules.member.change.PlacementChange;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.DecisionContext;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.MoveRules;
@@ -17,26 +15,6 @@ import sfo.protocol.control.ExitCode;
  * one at a time.
  */
 final class OperatorRequests {
-    private static final BiConsumer<Submitted, OperatorRequest> REQUESTS = new Dispatch<OperatorRequest, Submitted>(
-                    OperatorRequest.class)
-            .on(OperatorRequest.Check.class, (s, check) -> s.m.preflight.check(s.id))
-            .on(OperatorRequest.ShowPlan.class, OperatorRequests::showPlan)
-            .on(OperatorRequest.Resolve.class, (s, resolve) -> Recovery.resolve(s.m, s.id, resolve))
-            .on(
-                    OperatorRequest.Create.class,
-                    exclusive((m, create) -> m.change.lifecycle().create(create)))
-            .on(
-                    OperatorRequest.Destroy.class,
-                    exclusive((m, destroy) -> m.change.lifecycle().destroy(destroy)))
-            .on(OperatorRequest.Change.class, exclusive((m, change) -> m.change.begin(change)))
-            .on(OperatorRequest.Failover.class, exclusive((m, failover) -> m.failover.begin()))
-            .on(OperatorRequest.Undo.class, exclusive((m, undo) -> m.preparation.undo(undo)))
-            .on(OperatorRequest.Planned.class, exclusive(OperatorRequests::planned))
-            .on(OperatorRequest.Resume.class, exclusive((m, resume) -> m.resume.begin(resume)))
-            .on(OperatorRequest.Restore.class, exclusive((m, restore) -> m.resume.restore(restore)))
-            .complete();
-
-    private record Submitted(Machines m, String id) {}
 
     private OperatorRequests() {}
 
@@ -51,31 +29,39 @@ final class OperatorRequests {
         } else if (context.exists() && context.isWitness() && !(request instanceof OperatorRequest.Resolve)) {
             context.reply(input.requestId(), Answers.witness(context, request.word()));
         } else {
-            REQUESTS.accept(new Submitted(m, input.requestId()), request);
+            route(m, input);
         }
     }
 
-    private static <R extends OperatorRequest> BiConsumer<Submitted, R> exclusive(BiConsumer<Machines, R> begin) {
-        return (submitted, request) -> {
-            Machines m = submitted.m;
-            Optional<String> running = m.operation
-                    .current()
-                    .map(operation -> operation.request().word())
-                    .or(m.context.journal()::openOperation);
-            if (running.isPresent()) {
-                m.context.reply(submitted.id, Answers.busy(m.context.group(), running.get()));
-            } else {
-                m.operation.start(submitted.id, request);
-                begin.accept(m, request);
-            }
-        };
+    private static void route(Machines m, Input.Request in) {
+        switch (in.request()) {
+            case OperatorRequest.Check _ -> m.preflight.check(in.requestId());
+            case OperatorRequest.ShowPlan plan when plan.undo() -> m.preparation.showPlan(in.requestId());
+            case OperatorRequest.ShowPlan _ -> m.failover.showPlan(in.requestId());
+            case OperatorRequest.Resolve resolve -> Recovery.resolve(m, in.requestId(), resolve);
+            case OperatorRequest.Create create ->
+                exclusive(m, in, () -> m.change.lifecycle().create(create));
+            case OperatorRequest.Destroy destroy ->
+                exclusive(m, in, () -> m.change.lifecycle().destroy(destroy));
+            case OperatorRequest.Change change -> exclusive(m, in, () -> m.change.begin(change));
+            case OperatorRequest.Failover _ -> exclusive(m, in, m.failover::begin);
+            case OperatorRequest.Undo undo -> exclusive(m, in, () -> m.preparation.undo(undo));
+            case OperatorRequest.Planned planned -> exclusive(m, in, () -> planned(m, planned));
+            case OperatorRequest.Resume resume -> exclusive(m, in, () -> m.resume.begin(resume));
+            case OperatorRequest.Restore restore -> exclusive(m, in, () -> m.resume.restore(restore));
+        }
     }
 
-    private static void showPlan(Submitted submitted, OperatorRequest.ShowPlan request) {
-        if (request.undo()) {
-            submitted.m.preparation.showPlan(submitted.id);
+    private static void exclusive(Machines m, Input.Request in, Runnable begin) {
+        Optional<String> running = m.operation
+                .current()
+                .map(operation -> operation.request().word())
+                .or(m.context.journal()::openOperation);
+        if (running.isPresent()) {
+            m.context.reply(in.requestId(), Answers.busy(m.context.group(), running.get()));
         } else {
-            submitted.m.failover.showPlan(submitted.id);
+            m.operation.start(in.requestId(), in.request());
+            begin.run();
         }
     }
 

@@ -63,26 +63,25 @@ final class SagaContext {
     }
 
     private void decide(Act act) {
-        if (act instanceof Act.Checkpoint) {
-            act(new SagaEffect.TakeCheckpoint());
-        } else if (act instanceof Act.Do a) {
-            store(n -> new SagaEvent.StepIntended(n, a.step().id(), state.before(a.step()), now));
-            act(new SagaEffect.Apply(a.step()));
-        } else if (act instanceof Act.Fail a) {
-            store(n -> new SagaEvent.StepFailed(n, a.step().id(), a.why(), 0, now));
-        } else if (act instanceof Act.Undo a) {
-            int failures = state.attempts().getOrDefault(a.step().id(), 0);
-            store(n -> new SagaEvent.InverseIntended(n, a.step().id(), now));
-            act(new SagaEffect.Revert(a.step(), failures));
-        } else if (act instanceof Act.TurnBack a) {
-            turnBack(a.why());
-        } else if (act instanceof Act.HandOver) {
-            act(new SagaEffect.TellReleased());
-        } else if (act instanceof Act.GiveUpUndo a) {
-            store(n -> new SagaEvent.UndoGivenUp(n, a.why(), now));
-        } else if (act instanceof Act.End a) {
-            store(n -> new SagaEvent.Ended(n, a.outcome(), a.openItems(), now));
-            act(new SagaEffect.TellEnded());
+        switch (act) {
+            case Act.Checkpoint _ -> act(new SagaEffect.TakeCheckpoint());
+            case Act.Do a -> {
+                store(n -> new SagaEvent.StepIntended(n, a.step().id(), state.before(a.step()), now));
+                act(new SagaEffect.Apply(a.step()));
+            }
+            case Act.Fail a -> store(n -> new SagaEvent.StepFailed(n, a.step().id(), a.why(), 0, now));
+            case Act.Undo a -> {
+                int failures = state.attempts().getOrDefault(a.step().id(), 0);
+                store(n -> new SagaEvent.InverseIntended(n, a.step().id(), now));
+                act(new SagaEffect.Revert(a.step(), failures));
+            }
+            case Act.TurnBack a -> turnBack(a.why());
+            case Act.HandOver _ -> act(new SagaEffect.TellReleased());
+            case Act.GiveUpUndo a -> store(n -> new SagaEvent.UndoGivenUp(n, a.why(), now));
+            case Act.End a -> {
+                store(n -> new SagaEvent.Ended(n, a.outcome(), a.openItems(), now));
+                act(new SagaEffect.TellEnded());
+            }
         }
     }
 

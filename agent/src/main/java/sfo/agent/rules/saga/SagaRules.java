@@ -50,76 +50,82 @@ public final class SagaRules {
      */
     public static SagaDecision on(SagaState state, SagaInput input, boolean mayOpen, boolean released, Instant now) {
         SagaContext t = new SagaContext(state, mayOpen, released, now);
-        if (input instanceof SagaInput.Open in) {
-            if (state.opened().isEmpty()) {
-                t.store(n -> in.event());
+        switch (input) {
+            case SagaInput.Open in -> {
+                if (state.opened().isEmpty()) {
+                    t.store(n -> in.event());
+                    t.advance();
+                }
+            }
+            case SagaInput.JournalRead in -> journalRead(t, in);
+            case SagaInput.CheckpointTaken in -> {
+                if (state.before().isEmpty() && state.opened().isPresent()) {
+                    t.store(n -> in.error().isEmpty()
+                            ? new SagaEvent.Checkpointed(n, in.before(), now)
+                            : new SagaEvent.TurnedBack(n, "checkpoint: " + in.error(), now));
+                    t.advance();
+                }
+            }
+            case SagaInput.Applied in -> {
+                if (state.marks().get(in.step()) == Mark.INTENDED) {
+                    t.store(n -> in.error().isEmpty()
+                            ? new SagaEvent.StepDone(n, in.step(), in.millis(), now)
+                            : new SagaEvent.StepFailed(n, in.step(), in.error(), in.millis(), now));
+                    t.advance();
+                }
+            }
+            case SagaInput.Reverted in -> {
+                if (state.marks().get(in.step()) == Mark.UNDOING) {
+                    int failures = state.attempts().getOrDefault(in.step(), 0) + 1;
+                    t.store(n -> in.error().isEmpty()
+                            ? new SagaEvent.StepUndone(n, in.step(), in.millis(), now, in.evicted())
+                            : new SagaEvent.InverseFailed(n, in.step(), in.error(), failures, now, in.evicted()));
+                    t.advance();
+                }
+            }
+            case SagaInput.Checked in -> checked(t, in);
+            case SagaInput.Undo in -> {
+                if (!state.back() && state.opened().isPresent()) {
+                    t.store(n -> new SagaEvent.UndoRequested(
+                            n, in.to(), in.user(), in.reason(), now, in.move(), in.force()));
+                    t.turnBack(in.move() ? "move" : "undo");
+                }
                 t.advance();
             }
-        } else if (input instanceof SagaInput.JournalRead in) {
-            journalRead(t, in);
-        } else if (input instanceof SagaInput.CheckpointTaken in) {
-            if (state.before().isEmpty() && state.opened().isPresent()) {
-                t.store(n -> in.error().isEmpty()
-                        ? new SagaEvent.Checkpointed(n, in.before(), now)
-                        : new SagaEvent.TurnedBack(n, "checkpoint: " + in.error(), now));
-                t.advance();
+            case SagaInput.Release in -> release(t, in.why());
+            case SagaInput.StorePermit in -> {
+                SagaEvent.Permitted permit =
+                        new SagaEvent.Permitted(state.ordinal() + 1, in.claim(), in.targets(), in.validMillis(), now);
+                t.store(n -> permit);
+                t.act(new SagaEffect.TellPermitStored(permit));
             }
-        } else if (input instanceof SagaInput.Applied in) {
-            if (state.marks().get(in.step()) == Mark.INTENDED) {
-                t.store(n -> in.error().isEmpty()
-                        ? new SagaEvent.StepDone(n, in.step(), in.millis(), now)
-                        : new SagaEvent.StepFailed(n, in.step(), in.error(), in.millis(), now));
-                t.advance();
+            case SagaInput.HandedOver in -> {
+                if (state.handOver().isEmpty() && state.undo().isPresent()) {
+                    t.store(n -> new SagaEvent.HandOverEnded(n, in.opened(), in.why(), now));
+                    t.advance();
+                }
             }
-        } else if (input instanceof SagaInput.Reverted in) {
-            if (state.marks().get(in.step()) == Mark.UNDOING) {
-                int failures = state.attempts().getOrDefault(in.step(), 0) + 1;
-                t.store(n -> in.error().isEmpty()
-                        ? new SagaEvent.StepUndone(n, in.step(), in.millis(), now, in.evicted())
-                        : new SagaEvent.InverseFailed(n, in.step(), in.error(), failures, now, in.evicted()));
-                t.advance();
+            case SagaInput.AdjustPrepared in -> {
+                boolean serves = state.ended().isPresent() && !state.back() && !released;
+                String error = serves ? in.error() : "this appliance no longer serves the group";
+                boolean changes =
+                        serves && !Adjustment.between(state.plan(), in.plan()).isNothing();
+                if (error.isEmpty() && changes) {
+                    t.store(n -> new SagaEvent.AdjustIntended(n, in.plan(), in.before(), now));
+                }
+                t.act(
+                        error.isEmpty() && changes
+                                ? new SagaEffect.Adjust()
+                                : new SagaEffect.TellAdjusted(AdjustResult.of(error)));
             }
-        } else if (input instanceof SagaInput.Checked in) {
-            checked(t, in);
-        } else if (input instanceof SagaInput.Undo in) {
-            if (!state.back() && state.opened().isPresent()) {
-                t.store(n ->
-                        new SagaEvent.UndoRequested(n, in.to(), in.user(), in.reason(), now, in.move(), in.force()));
-                t.turnBack(in.move() ? "move" : "undo");
+            case SagaInput.AdjustOver in -> {
+                if (state.adjusting().isPresent()) {
+                    t.store(n -> new SagaEvent.AdjustEnded(
+                            n, in.result().applied(), in.result().error(), now));
+                    t.act(new SagaEffect.TellAdjusted(in.result()));
+                }
             }
-            t.advance();
-        } else if (input instanceof SagaInput.Release in) {
-            release(t, in.why());
-        } else if (input instanceof SagaInput.StorePermit in) {
-            SagaEvent.Permitted permit =
-                    new SagaEvent.Permitted(state.ordinal() + 1, in.claim(), in.targets(), in.validMillis(), now);
-            t.store(n -> permit);
-            t.act(new SagaEffect.TellPermitStored(permit));
-        } else if (input instanceof SagaInput.HandedOver in) {
-            if (state.handOver().isEmpty() && state.undo().isPresent()) {
-                t.store(n -> new SagaEvent.HandOverEnded(n, in.opened(), in.why(), now));
-                t.advance();
-            }
-        } else if (input instanceof SagaInput.AdjustPrepared in) {
-            boolean serves = state.ended().isPresent() && !state.back() && !released;
-            String error = serves ? in.error() : "this appliance no longer serves the group";
-            boolean changes =
-                    serves && !Adjustment.between(state.plan(), in.plan()).isNothing();
-            if (error.isEmpty() && changes) {
-                t.store(n -> new SagaEvent.AdjustIntended(n, in.plan(), in.before(), now));
-            }
-            t.act(
-                    error.isEmpty() && changes
-                            ? new SagaEffect.Adjust()
-                            : new SagaEffect.TellAdjusted(AdjustResult.of(error)));
-        } else if (input instanceof SagaInput.AdjustOver in) {
-            if (state.adjusting().isPresent()) {
-                t.store(n -> new SagaEvent.AdjustEnded(
-                        n, in.result().applied(), in.result().error(), now));
-                t.act(new SagaEffect.TellAdjusted(in.result()));
-            }
-        } else if (input instanceof SagaInput.Report) {
-            report(t);
+            case SagaInput.Report _ -> report(t);
         }
         return t.end();
     }

@@ -1,10 +1,11 @@
 package sfo.agent.rules.saga;
 
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
@@ -162,263 +163,169 @@ public record SagaState(
         return plan().steps().stream().filter(s -> mark(s) == mark).toList();
     }
 
-    public SagaState apply(SagaEvent event) {
-        SagaState next = changedBy(event);
-        return next.opened.isEmpty() ? next : next.with(history.after(event, next));
-    }
-
-    private SagaState with(SagaHistory newHistory) {
-        return new SagaState(
-                ordinal,
-                opened,
-                before,
-                marks,
-                notes,
-                millis,
-                attempts,
-                back,
-                wasOpen,
-                why,
-                undo,
-                permitted,
-                handOver,
-                adjusting,
-                ended,
-                evicted,
-                newHistory);
-    }
-
     /** After a gap in the ordinals, any step without a known result may have changed the host. */
-    private SagaState changedBy(SagaEvent event) {
+    public SagaState apply(SagaEvent event) {
+        Draft next = new Draft();
+        next.ordinal = event.ordinal();
         if (opened.isEmpty() && !(event instanceof SagaEvent.Opened)) {
-            return at(event.ordinal());
+            return next.state();
         }
-        if (event instanceof SagaEvent.Compacted e) {
-            return (e.first() == ordinal + 1 ? this : doubtful()).at(e.ordinal());
+        long first = event instanceof SagaEvent.Compacted e ? e.first() : event.ordinal();
+        if (first != ordinal + 1) {
+            next.doubt();
         }
-        if (event.ordinal() != ordinal + 1) {
-            return doubtful().at(event.ordinal() - 1).changedBy(event);
-        }
-        SagaState next = at(event.ordinal());
-        if (event instanceof SagaEvent.Opened e) {
-            return next.with(Optional.of(e), before, back, "");
-        } else if (event instanceof SagaEvent.Checkpointed e) {
-            return next.with(opened, Optional.of(e.before()), back, why);
-        } else if (event instanceof SagaEvent.StepIntended e) {
-            return next.mark(e.step(), Mark.INTENDED, "", 0, 0);
-        } else if (event instanceof SagaEvent.StepDone e) {
-            return next.mark(e.step(), Mark.DONE, "", e.millis(), 0);
-        } else if (event instanceof SagaEvent.StepFailed e) {
-            return next.mark(e.step(), Mark.FAILED, e.why(), e.millis(), 0);
-        } else if (event instanceof SagaEvent.TurnedBack e) {
-            return next.with(opened, before, true, e.why());
-        } else if (event instanceof SagaEvent.InverseIntended e) {
-            return next.mark(
-                    e.step(), Mark.UNDOING, notes.getOrDefault(e.step(), ""), 0, attempts.getOrDefault(e.step(), 0));
-        } else if (event instanceof SagaEvent.StepUndone e) {
-            return at(e.ordinal(), e.evicted())
-                    .mark(e.step(), Mark.UNDONE, notes.getOrDefault(e.step(), ""), e.millis(), 0);
-        } else if (event instanceof SagaEvent.InverseFailed e) {
-            return at(e.ordinal(), e.evicted()).mark(e.step(), Mark.FAILED, e.why(), 0, e.attempt());
-        } else if (event instanceof SagaEvent.UndoRequested e) {
-            return next.adjust(Planner.withoutMirrorSteps(plan()), before, adjusting)
-                    .handing(Optional.of(e), Optional.empty(), Optional.empty(), ended);
-        } else if (event instanceof SagaEvent.Permitted e) {
-            return next.handing(undo, Optional.of(e), handOver, ended);
-        } else if (event instanceof SagaEvent.HandOverEnded e) {
-            return next.handing(undo, permitted, Optional.of(e), ended);
-        } else if (event instanceof SagaEvent.UndoGivenUp e) {
-            // Proceed even if the gateway is down, because no other appliance would serve the group instead.
-            return next.adjust(
-                            PlanVariants.withFallback(plan(), Resource.RaisedInterface.Fallback.CARRIER),
-                            before,
-                            adjusting)
-                    .forwardAgain(e.why());
-        } else if (event instanceof SagaEvent.Ended e) {
-            return next.handing(undo, permitted, handOver, Optional.of(e));
-        }
-        if (event instanceof SagaEvent.AdjustIntended e) {
-            return next.adjust(plan(), before, Optional.of(e));
-        } else if (event instanceof SagaEvent.AdjustEnded e) {
-            return e.done() && adjusting.isPresent()
-                    ? next.adjusted(adjusting.orElseThrow())
-                    : next.adjust(plan(), before, Optional.empty());
-        }
-        throw new IllegalStateException("no rule for " + event);
+        next.apply(event);
+        next.history = history.after(event, next.state());
+        return next.state();
     }
 
-    /** Marks each step without a known result as failed, so that it will be reverted. */
-    private SagaState doubtful() {
-        SagaState doubtful = this;
-        for (Step step : opened.map(o -> o.plan().steps()).orElse(List.of())) {
-            if (mark(step) != Mark.DONE && mark(step) != Mark.UNDONE) {
-                doubtful =
-                        doubtful.mark(step.id(), Mark.FAILED, "the journal has no record of this step's result", 0, 0);
+    /** A mutable builder of the next state. */
+    private final class Draft {
+        long ordinal = ordinal();
+        Optional<SagaEvent.Opened> opened = opened();
+        Optional<Map<String, Facts>> before = before();
+        final Map<String, Mark> marks = new HashMap<>(marks());
+        final Map<String, String> notes = new HashMap<>(notes());
+        final Map<String, Long> millis = new HashMap<>(millis());
+        final Map<String, Integer> attempts = new HashMap<>(attempts());
+        boolean back = back();
+        boolean wasOpen = wasOpen();
+        String why = why();
+        Optional<SagaEvent.UndoRequested> undo = undo();
+        Optional<SagaEvent.Permitted> permitted = permitted();
+        Optional<SagaEvent.HandOverEnded> handOver = handOver();
+        Optional<SagaEvent.AdjustIntended> adjusting = adjusting();
+        Optional<SagaEvent.Ended> ended = ended();
+        final Set<String> evicted = new LinkedHashSet<>(evicted());
+        SagaHistory history = history();
+
+        void apply(SagaEvent event) {
+            switch (event) {
+                case SagaEvent.Compacted _ -> {}
+                case SagaEvent.Opened e -> {
+                    opened = Optional.of(e);
+                    why = "";
+                }
+                case SagaEvent.Checkpointed e -> before = Optional.of(e.before());
+                case SagaEvent.StepIntended e -> mark(e.step(), Mark.INTENDED, "", 0, 0);
+                case SagaEvent.StepDone e -> mark(e.step(), Mark.DONE, "", e.millis(), 0);
+                case SagaEvent.StepFailed e -> mark(e.step(), Mark.FAILED, e.why(), e.millis(), 0);
+                case SagaEvent.TurnedBack e -> turnBack(e.why());
+                case SagaEvent.InverseIntended e ->
+                    mark(
+                            e.step(),
+                            Mark.UNDOING,
+                            notes.getOrDefault(e.step(), ""),
+                            0,
+                            attempts.getOrDefault(e.step(), 0));
+                case SagaEvent.StepUndone e -> {
+                    evicted.addAll(e.evicted());
+                    mark(e.step(), Mark.UNDONE, notes.getOrDefault(e.step(), ""), e.millis(), 0);
+                }
+                case SagaEvent.InverseFailed e -> {
+                    evicted.addAll(e.evicted());
+                    mark(e.step(), Mark.FAILED, e.why(), 0, e.attempt());
+                }
+                case SagaEvent.UndoRequested e -> {
+                    replan(Planner.withoutMirrorSteps(plan()));
+                    undo = Optional.of(e);
+                    permitted = Optional.empty();
+                    handOver = Optional.empty();
+                }
+                case SagaEvent.Permitted e -> permitted = Optional.of(e);
+                case SagaEvent.HandOverEnded e -> handOver = Optional.of(e);
+                case SagaEvent.UndoGivenUp e -> forwardAgain(e.why());
+                case SagaEvent.Ended e -> ended = Optional.of(e);
+                case SagaEvent.AdjustIntended e -> adjusting = Optional.of(e);
+                case SagaEvent.AdjustEnded e -> {
+                    adjusting.filter(_ -> e.done()).ifPresent(this::adjusted);
+                    adjusting = Optional.empty();
+                }
             }
         }
-        return doubtful;
-    }
 
-    private SagaState at(long newOrdinal) {
-        return at(newOrdinal, List.of());
-    }
-
-    private SagaState at(long newOrdinal, List<String> newlyEvicted) {
-        return new SagaState(
-                newOrdinal,
-                opened,
-                before,
-                marks,
-                notes,
-                millis,
-                attempts,
-                back,
-                wasOpen,
-                why,
-                undo,
-                permitted,
-                handOver,
-                adjusting,
-                ended,
-                Stream.concat(evicted.stream(), newlyEvicted.stream())
-                        .distinct()
-                        .toList(),
-                history);
-    }
-
-    private SagaState with(
-            Optional<SagaEvent.Opened> newOpened,
-            Optional<Map<String, Facts>> newBefore,
-            boolean newBack,
-            String newWhy) {
-        return new SagaState(
-                ordinal,
-                newOpened,
-                newBefore,
-                marks,
-                notes,
-                millis,
-                attempts,
-                newBack,
-                wasOpen || (newBack && !back && isOpen()),
-                newWhy,
-                undo,
-                permitted,
-                handOver,
-                adjusting,
-                newBack == back ? ended : Optional.empty(),
-                evicted,
-                history);
-    }
-
-    /** Runs the plan forward again for every step that is not done. Keeps the original checkpoint. */
-    private SagaState forwardAgain(String newWhy) {
-        Map<String, Mark> held = new HashMap<>(marks);
-        held.values().removeIf(mark -> mark != Mark.DONE);
-        return new SagaState(
-                ordinal,
-                opened,
-                before,
-                Map.copyOf(held),
-                Map.of(),
-                millis,
-                Map.of(),
-                false,
-                wasOpen,
-                newWhy,
-                Optional.empty(),
-                permitted,
-                handOver,
-                adjusting,
-                Optional.empty(),
-                evicted,
-                history);
-    }
-
-    private SagaState mark(String step, Mark mark, String note, long took, int attempt) {
-        return new SagaState(
-                ordinal,
-                opened,
-                before,
-                put(marks, step, mark),
-                put(notes, step, note),
-                put(millis, step, took),
-                put(attempts, step, attempt),
-                back,
-                wasOpen,
-                why,
-                undo,
-                permitted,
-                handOver,
-                adjusting,
-                ended,
-                evicted,
-                history);
-    }
-
-    private SagaState handing(
-            Optional<SagaEvent.UndoRequested> newUndo,
-            Optional<SagaEvent.Permitted> newPermitted,
-            Optional<SagaEvent.HandOverEnded> newHandOver,
-            Optional<SagaEvent.Ended> newEnded) {
-        return new SagaState(
-                ordinal,
-                opened,
-                before,
-                marks,
-                notes,
-                millis,
-                attempts,
-                back,
-                wasOpen,
-                why,
-                newUndo,
-                newPermitted,
-                newHandOver,
-                adjusting,
-                newEnded,
-                evicted,
-                history);
-    }
-
-    /** Marks the new plan's steps as done. Steps that existed before keep their original checkpoint. */
-    private SagaState adjusted(SagaEvent.AdjustIntended change) {
-        Map<String, Facts> facts = new HashMap<>(change.before());
-        facts.putAll(before.orElse(Map.of()));
-        SagaState changed = adjust(change.plan(), Optional.of(Map.copyOf(facts)), Optional.empty());
-        for (Step step : change.plan().steps()) {
-            changed = changed.mark(step.id(), Mark.DONE, "", 0, 0);
+        /** Marks each step without a known result as failed, so that it will be reverted. */
+        void doubt() {
+            for (Step step : opened.map(o -> o.plan().steps()).orElse(List.of())) {
+                Mark mark = marks.get(step.id());
+                if (mark != Mark.DONE && mark != Mark.UNDONE) {
+                    mark(step.id(), Mark.FAILED, "the journal has no record of this step's result", 0, 0);
+                }
+            }
         }
-        return changed;
-    }
 
-    private SagaState adjust(Plan plan, Optional<Map<String, Facts>> facts, Optional<SagaEvent.AdjustIntended> change) {
-        SagaEvent.Opened o = opened.orElseThrow();
-        SagaEvent.Opened replanned = new SagaEvent.Opened(
-                o.ordinal(), o.saga(), o.kind(), plan, o.claim(), o.boot(), o.user(), o.reason(), o.dossier(), o.at());
-        return new SagaState(
-                ordinal,
-                Optional.of(replanned),
-                facts,
-                marks,
-                notes,
-                millis,
-                attempts,
-                back,
-                wasOpen,
-                why,
-                undo,
-                permitted,
-                handOver,
-                change,
-                ended,
-                evicted,
-                history);
-    }
+        private void turnBack(String reason) {
+            if (!back) {
+                wasOpen |= state().isOpen();
+                ended = Optional.empty();
+            }
+            back = true;
+            why = reason;
+        }
 
-    private static <V> Map<String, V> put(Map<String, V> map, String key, V value) {
-        Map<String, V> changed = new HashMap<>(map);
-        changed.put(key, value);
-        return Map.copyOf(changed);
+        /** Runs the plan forward again for every step that is not done. Keeps the original checkpoint. */
+        private void forwardAgain(String reason) {
+            // Proceed even if the gateway is down, because no other appliance would serve the group instead.
+            replan(PlanVariants.withFallback(plan(), Resource.RaisedInterface.Fallback.CARRIER));
+            marks.values().removeIf(mark -> mark != Mark.DONE);
+            notes.clear();
+            attempts.clear();
+            back = false;
+            why = reason;
+            undo = Optional.empty();
+            ended = Optional.empty();
+        }
+
+        /** Marks the new plan's steps as done. Steps that existed before keep their original checkpoint. */
+        private void adjusted(SagaEvent.AdjustIntended change) {
+            Map<String, Facts> facts = new HashMap<>(change.before());
+            facts.putAll(before.orElse(Map.of()));
+            before = Optional.of(Map.copyOf(facts));
+            replan(change.plan());
+            change.plan().steps().forEach(step -> mark(step.id(), Mark.DONE, "", 0, 0));
+        }
+
+        private void mark(String step, Mark mark, String note, long took, int attempt) {
+            marks.put(step, mark);
+            notes.put(step, note);
+            millis.put(step, took);
+            attempts.put(step, attempt);
+        }
+
+        private void replan(Plan plan) {
+            SagaEvent.Opened o = opened.orElseThrow();
+            opened = Optional.of(new SagaEvent.Opened(
+                    o.ordinal(),
+                    o.saga(),
+                    o.kind(),
+                    plan,
+                    o.claim(),
+                    o.boot(),
+                    o.user(),
+                    o.reason(),
+                    o.dossier(),
+                    o.at()));
+        }
+
+        SagaState state() {
+            return new SagaState(
+                    ordinal,
+                    opened,
+                    before,
+                    Map.copyOf(marks),
+                    Map.copyOf(notes),
+                    Map.copyOf(millis),
+                    Map.copyOf(attempts),
+                    back,
+                    wasOpen,
+                    why,
+                    undo,
+                    permitted,
+                    handOver,
+                    adjusting,
+                    ended,
+                    List.copyOf(evicted),
+                    history);
+        }
     }
 }

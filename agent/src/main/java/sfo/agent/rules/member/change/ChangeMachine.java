@@ -1,10 +1,8 @@
 package sfo.agent.rules.member.change;
 
-import java.util.function.BiConsumer;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.election.Claims;
@@ -20,16 +18,6 @@ import sfo.protocol.peer.GroupMessage;
 
 /** Chooses how a definition is changed, and passes each input to the handler of the current {@link ChangeState}. */
 public final class ChangeMachine {
-    private static final BiConsumer<ChangeMachine, ChangeState> POLL = new Dispatch<ChangeState, ChangeMachine>(
-                    ChangeState.class)
-            .on(ChangeState.Offering.class, (machine, state) -> machine.lifecycle.poll(state))
-            .on(ChangeState.Distributing.class, (machine, state) -> machine.addresses.poll(state))
-            .on(ChangeState.Settling.class, (machine, state) -> machine.quorum.poll())
-            .ignore(ChangeState.Adjusting.class)
-            .on(ChangeState.Announcing.class, (machine, state) -> machine.standby.poll())
-            .on(ChangeState.Switching.class, (machine, state) -> machine.standby.poll())
-            .on(ChangeState.Replicating.class, (machine, state) -> machine.replication.poll(state))
-            .complete();
 
     private final DecisionContext context;
     private final CurrentOperation operation;
@@ -103,7 +91,19 @@ public final class ChangeMachine {
     }
 
     public void poll() {
-        operation.stage(ChangeState.class).ifPresent(state -> POLL.accept(this, state));
+        operation.stage(ChangeState.class).ifPresent(this::poll);
+    }
+
+    private void poll(ChangeState stage) {
+        switch (stage) {
+            case ChangeState.Offering state -> lifecycle.poll(state);
+            case ChangeState.Distributing state -> addresses.poll(state);
+            case ChangeState.Settling _ -> quorum.poll();
+            case ChangeState.Adjusting _ -> {}
+            case ChangeState.Announcing _ -> standby.poll();
+            case ChangeState.Switching _ -> standby.poll();
+            case ChangeState.Replicating state -> replication.poll(state);
+        }
     }
 
     public void onHeartbeat(GroupMessage.Beat beat) {

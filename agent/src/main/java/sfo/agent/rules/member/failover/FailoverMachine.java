@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
@@ -15,7 +14,6 @@ import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
@@ -66,16 +64,6 @@ public final class FailoverMachine {
     /** An automatic failover polls for the lease and the votes, because the one-second tick would delay it. */
     private static final long POLL_MILLIS = 100;
 
-    private static final BiConsumer<FailoverMachine, FailoverState> POLL = new Dispatch<FailoverState, FailoverMachine>(
-                    FailoverState.class)
-            .ignore(FailoverState.Assessing.class)
-            .on(FailoverState.Fencing.class, FailoverMachine::pollFence)
-            .ignore(FailoverState.Reassessing.class)
-            .on(FailoverState.AwaitingLease.class, (machine, state) -> machine.awaitLease(state.takeover()))
-            .on(FailoverState.BreakingTie.class, (machine, state) -> machine.breakTie(state.takeover()))
-            .on(FailoverState.Voting.class, FailoverMachine::countVotes)
-            .complete();
-
     private final DecisionContext context;
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
@@ -110,7 +98,18 @@ public final class FailoverMachine {
     }
 
     public void poll() {
-        operation.stage(FailoverState.class).ifPresent(state -> POLL.accept(this, state));
+        operation.stage(FailoverState.class).ifPresent(this::poll);
+    }
+
+    private void poll(FailoverState stage) {
+        switch (stage) {
+            case FailoverState.Assessing _ -> {}
+            case FailoverState.Fencing state -> pollFence(state);
+            case FailoverState.Reassessing _ -> {}
+            case FailoverState.AwaitingLease state -> awaitLease(state.takeover());
+            case FailoverState.BreakingTie state -> breakTie(state.takeover());
+            case FailoverState.Voting state -> countVotes(state);
+        }
     }
 
     public void schedulePoll() {

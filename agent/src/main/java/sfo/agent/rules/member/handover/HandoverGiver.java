@@ -4,13 +4,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.election.Claims;
@@ -46,18 +44,6 @@ public final class HandoverGiver {
 
     /** The receiver's first config backup arrives well within this time. */
     private static final Duration FIRST_BACKUP = Duration.ofSeconds(20);
-
-    private static final BiConsumer<HandoverGiver, GiverState> TICK = new Dispatch<GiverState, HandoverGiver>(
-                    GiverState.class)
-            .ignore(GiverState.Idle.class)
-            .on(GiverState.Offering.class, (giver, state) -> giver.tickUnpermitted(state.offer(), state.deadline()))
-            .on(
-                    GiverState.StoringPermit.class,
-                    (giver, state) -> giver.tickUnpermitted(state.offer(), state.deadline()))
-            .on(GiverState.Permitted.class, HandoverGiver::tickPermitted)
-            .on(GiverState.Expired.class, HandoverGiver::tickExpired)
-            .ignore(GiverState.Revoked.class)
-            .complete();
 
     private final DecisionContext context;
     private final LivenessMachine liveness;
@@ -119,7 +105,14 @@ public final class HandoverGiver {
 
     public void onTick() {
         endIfSettled();
-        TICK.accept(this, state);
+        switch (state) {
+            case GiverState.Idle _ -> {}
+            case GiverState.Offering it -> tickUnpermitted(it.offer(), it.deadline());
+            case GiverState.StoringPermit it -> tickUnpermitted(it.offer(), it.deadline());
+            case GiverState.Permitted it -> tickPermitted(it);
+            case GiverState.Expired it -> tickExpired(it);
+            case GiverState.Revoked _ -> {}
+        }
     }
 
     /**

@@ -7,10 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import sfo.agent.rules.group.ResyncRate;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.progress.CopyFacts;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.protocol.model.BranchPoint;
@@ -41,55 +39,6 @@ public final class ReplicationMachine {
     /** @param unsettled whether a mirror of the active appliance still needs attention */
     public record Result(ReplicationMemory memory, List<MirrorEffect> effects, boolean unsettled) {}
 
-    private static final BiConsumer<ReplicationMachine, MirrorInput> INPUTS = new Dispatch<
-                    MirrorInput, ReplicationMachine>(MirrorInput.class)
-            .on(MirrorInput.Assigned.class, (m, in) -> m.onAssigned(in.assignment()))
-            .on(MirrorInput.PeerStates.class, (m, in) -> m.peers.put(in.peer(), in.states()))
-            .on(MirrorInput.Copies.class, (m, in) -> m.onCopies(in.copies()))
-            .on(MirrorInput.Received.class, (m, in) -> m.onMessage(in.message()))
-            .on(MirrorInput.AcceptLoss.class, (m, in) -> m.lossAccepted = in.accepted())
-            .on(MirrorInput.Drop.class, (m, in) -> m.run(new MirrorTask.Drop(in.volume(), in.link())))
-            .on(
-                    MirrorInput.Release.class,
-                    (m, in) -> m.run(new MirrorTask.Release(in.volume(), in.link(), in.discardable())))
-            .on(MirrorInput.EndLinks.class, (m, in) -> m.run(new MirrorTask.EndLinks(in.links())))
-            .on(MirrorInput.Changed.class, (m, in) -> m.read())
-            .on(MirrorInput.StatesRead.class, ReplicationMachine::onStatesRead)
-            .on(MirrorInput.ReadFailed.class, (m, in) -> m.onReadFailed(in.error()))
-            .on(MirrorInput.TargetOpened.class, (m, in) -> m.onOpened(in.task(), in.target()))
-            .on(MirrorInput.TaskEnded.class, (m, in) -> m.onTaskEnded(in.task(), in.error()))
-            .on(MirrorInput.Tick.class, (m, in) -> m.onTick())
-            .complete();
-
-    private static final BiConsumer<ReplicationMachine, MirrorMessage> MESSAGES = new Dispatch<
-                    MirrorMessage, ReplicationMachine>(MirrorMessage.class)
-            .on(MirrorMessage.OpenTarget.class, ReplicationMachine::onOpenTarget)
-            .on(MirrorMessage.TargetOpened.class, ReplicationMachine::onTargetOpened)
-            .on(
-                    MirrorMessage.TargetRefused.class,
-                    (m, it) -> m.obstacle(it.volume(), it.from() + " refused: " + it.why()))
-            .on(MirrorMessage.Begins.class, (m, it) -> m.runUnder(it.claim(), new MirrorTask.Begin(it.volume(), it)))
-            .on(
-                    MirrorMessage.Synced.class,
-                    (m, it) ->
-                            m.runUnder(it.claim(), new MirrorTask.Confirm(it.volume(), m.claimOfLink(it), it.link())))
-            .on(
-                    MirrorMessage.WentSolo.class,
-                    (m, it) -> m.runUnder(it.claim(), new MirrorTask.Close(it.volume(), it.link())))
-            .on(MirrorMessage.DestroyReplica.class, (m, it) -> m.onDestroy(it.volume()))
-            // The running Connect task receives these.
-            .ignore(MirrorMessage.Begun.class)
-            .ignore(MirrorMessage.AskSums.class)
-            .ignore(MirrorMessage.Sums.class)
-            // These belong to the creation and growth of volumes.
-            .ignore(MirrorMessage.CreateReplica.class)
-            .ignore(MirrorMessage.PrepareReplica.class)
-            .ignore(MirrorMessage.ReplicaCreated.class)
-            .ignore(MirrorMessage.ReplicaWorking.class)
-            .ignore(MirrorMessage.ResizeReplica.class)
-            .ignore(MirrorMessage.ReplicaResized.class)
-            .complete();
-
     private final String self;
     private final String group;
     private final List<MirrorEffect> effects = new ArrayList<>();
@@ -119,7 +68,7 @@ public final class ReplicationMachine {
 
     public static Result on(String self, String group, ReplicationMemory memory, MirrorInput input) {
         ReplicationMachine machine = new ReplicationMachine(self, group, memory);
-        INPUTS.accept(machine, input);
+        machine.onInput(input);
         ReplicationMemory next = machine.memory();
         boolean unsettled = machine.isActive()
                 && machine.mirrors().stream()
@@ -141,8 +90,45 @@ public final class ReplicationMachine {
                 Map.copyOf(rates));
     }
 
+    private void onInput(MirrorInput input) {
+        switch (input) {
+            case MirrorInput.Assigned in -> onAssigned(in.assignment());
+            case MirrorInput.PeerStates in -> peers.put(in.peer(), in.states());
+            case MirrorInput.Copies in -> onCopies(in.copies());
+            case MirrorInput.Received in -> onMessage(in.message());
+            case MirrorInput.AcceptLoss in -> lossAccepted = in.accepted();
+            case MirrorInput.Drop in -> run(new MirrorTask.Drop(in.volume(), in.link()));
+            case MirrorInput.Release in -> run(new MirrorTask.Release(in.volume(), in.link(), in.discardable()));
+            case MirrorInput.EndLinks in -> run(new MirrorTask.EndLinks(in.links()));
+            case MirrorInput.Changed _ -> read();
+            case MirrorInput.StatesRead in -> onStatesRead(in);
+            case MirrorInput.ReadFailed in -> onReadFailed(in.error());
+            case MirrorInput.TargetOpened in -> onOpened(in.task(), in.target());
+            case MirrorInput.TaskEnded in -> onTaskEnded(in.task(), in.error());
+            case MirrorInput.Tick _ -> onTick();
+        }
+    }
+
     private void onMessage(MirrorMessage message) {
-        MESSAGES.accept(this, message);
+        switch (message) {
+            case MirrorMessage.OpenTarget it -> onOpenTarget(it);
+            case MirrorMessage.TargetOpened it -> onTargetOpened(it);
+            case MirrorMessage.TargetRefused it -> obstacle(it.volume(), it.from() + " refused: " + it.why());
+            case MirrorMessage.Begins it -> runUnder(it.claim(), new MirrorTask.Begin(it.volume(), it));
+            case MirrorMessage.Synced it ->
+                runUnder(it.claim(), new MirrorTask.Confirm(it.volume(), claimOfLink(it), it.link()));
+            case MirrorMessage.WentSolo it -> runUnder(it.claim(), new MirrorTask.Close(it.volume(), it.link()));
+            case MirrorMessage.DestroyReplica it -> onDestroy(it.volume());
+            // The running Connect task receives these.
+            case MirrorMessage.Begun _, MirrorMessage.AskSums _, MirrorMessage.Sums _ -> {}
+            // These belong to the creation and growth of volumes.
+            case MirrorMessage.CreateReplica _,
+                    MirrorMessage.PrepareReplica _,
+                    MirrorMessage.ReplicaCreated _,
+                    MirrorMessage.ReplicaWorking _,
+                    MirrorMessage.ResizeReplica _,
+                    MirrorMessage.ReplicaResized _ -> {}
+        }
     }
 
     private void onAssigned(Optional<Assignment> next) {

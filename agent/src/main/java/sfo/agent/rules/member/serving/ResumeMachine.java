@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.health.Ladder;
@@ -13,7 +12,6 @@ import sfo.agent.rules.health.OutdatedCopies;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
-import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
@@ -47,16 +45,6 @@ public final class ResumeMachine {
     private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration UNPAUSE_TIMEOUT = Duration.ofSeconds(60);
     private static final int MOST_DOUBLINGS = 6;
-
-    private static final BiConsumer<ResumeMachine, ResumeState> POLL = new Dispatch<ResumeState, ResumeMachine>(
-                    ResumeState.class)
-            .ignore(ResumeState.AskingPeers.class)
-            .on(ResumeState.AwaitingVote.class, (machine, state) -> machine.pollVote())
-            .on(ResumeState.AwaitingProgress.class, (machine, state) -> machine.askPeers())
-            .on(ResumeState.AwaitingConfirmation.class, ResumeMachine::pollConfirmation)
-            .on(ResumeState.Unpausing.class, (machine, state) -> machine.pollPause())
-            .on(ResumeState.Stopping.class, ResumeMachine::pollRestart)
-            .complete();
 
     private final DecisionContext context;
     private final CurrentOperation operation;
@@ -107,7 +95,18 @@ public final class ResumeMachine {
                 && context.now().storable()) {
             onConfirmed("the tie-breaker confirmed the claim");
         }
-        operation.stage(ResumeState.class).ifPresent(state -> POLL.accept(this, state));
+        operation.stage(ResumeState.class).ifPresent(this::poll);
+    }
+
+    private void poll(ResumeState stage) {
+        switch (stage) {
+            case ResumeState.AskingPeers _ -> {}
+            case ResumeState.AwaitingVote _ -> pollVote();
+            case ResumeState.AwaitingProgress _ -> askPeers();
+            case ResumeState.AwaitingConfirmation state -> pollConfirmation(state);
+            case ResumeState.Unpausing _ -> pollPause();
+            case ResumeState.Stopping state -> pollRestart(state);
+        }
     }
 
     // --- Handlers for the Idle state
