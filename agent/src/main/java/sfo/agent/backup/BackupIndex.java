@@ -39,12 +39,8 @@ final class BackupIndex {
         of(ref.appliance()).removeIf(k -> k.ref().equals(ref));
     }
 
-    Set<String> appliances() {
-        return index.keySet();
-    }
-
     List<Kept> all() {
-        return appliances().stream().sorted().flatMap(a -> of(a).stream()).toList();
+        return index.keySet().stream().sorted().flatMap(a -> of(a).stream()).toList();
     }
 
     Collection<Kept> of(String appliance) {

@@ -15,8 +15,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import javax.naming.InvalidNameException;
-import javax.naming.ldap.LdapName;
+import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.protocol.model.ConfigBackup;
 
@@ -76,7 +75,7 @@ final class BackupSeal {
                     + ") was not issued by this cluster's certificate authority ("
                     + authorities.get(0).getSubjectX500Principal() + ")");
         }
-        Optional<String> name = commonName(signer);
+        Optional<String> name = Optional.of(Tls.commonName(signer)).filter(found -> !found.isEmpty());
         if (!name.equals(Optional.of(appliance))) {
             return Optional.of("signed by " + name.orElse("a certificate without a CN") + ": expected " + appliance);
         }
@@ -99,18 +98,6 @@ final class BackupSeal {
         } catch (GeneralSecurityException e) {
             // Expected if another authority issued the certificate.
             return false;
-        }
-    }
-
-    private static Optional<String> commonName(X509Certificate certificate) {
-        try {
-            return new LdapName(certificate.getSubjectX500Principal().getName())
-                    .getRdns().stream()
-                            .filter(r -> r.getType().equalsIgnoreCase("CN"))
-                            .map(r -> String.valueOf(r.getValue()))
-                            .findFirst();
-        } catch (InvalidNameException e) {
-            return Optional.empty();
         }
     }
 

@@ -3,15 +3,12 @@ package sfo.agent.backup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -28,7 +25,6 @@ import sfo.protocol.model.BackupRef;
 final class BackupStore {
     private static final Logger LOG = LoggerFactory.getLogger(BackupStore.class);
     private static final Pattern FILE = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})\\.(json|bad|tmp)");
-    private static final String PINS = ".in-use";
 
     private final Path folder;
 
@@ -38,14 +34,14 @@ final class BackupStore {
     /** @param folder the store's directory, which is created if it is missing */
     BackupStore(Path folder) throws IOException {
         this.folder = folder;
-        createDirectory(folder.resolve(PINS));
+        createDirectory(folder);
     }
 
     /** Lists all backups, after setting aside any file that a crash left incomplete. */
     List<Entry> list() throws IOException {
         List<Entry> entries = new ArrayList<>();
         for (Path appliance : children(folder)) {
-            if (!Files.isDirectory(appliance) || appliance.endsWith(PINS)) {
+            if (!Files.isDirectory(appliance)) {
                 continue;
             }
             for (Path file : children(appliance)) {
@@ -80,36 +76,6 @@ final class BackupStore {
             }
         }
         sync(parent(file(ref, "json")));
-    }
-
-    /** Protects {@code ref} from deletion until {@link #release}. */
-    void hold(String saga, BackupRef ref) throws IOException {
-        Path pin = folder.resolve(PINS).resolve(saga);
-        String text = ref.appliance() + " " + ref.epoch() + " " + ref.sequence() + "\n";
-        replace(pin, pin.resolveSibling(saga + ".tmp"), text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    void release(String saga) throws IOException {
-        Files.deleteIfExists(folder.resolve(PINS).resolve(saga));
-    }
-
-    /** The backups that are protected from deletion, keyed by the saga that uses them. */
-    Map<String, BackupRef> held() throws IOException {
-        Map<String, BackupRef> held = new HashMap<>();
-        for (Path pin : children(folder.resolve(PINS))) {
-            if (pin.toString().endsWith(".tmp")) {
-                continue;
-            }
-            String[] words = Files.readString(pin).strip().split(" ", -1);
-            if (words.length != 3) {
-                LOG.warn("{}: expected an appliance, an epoch and a sequence; ignored", pin);
-                continue;
-            }
-            held.put(
-                    String.valueOf(pin.getFileName()),
-                    new BackupRef(words[0], Long.parseLong(words[1]), Long.parseLong(words[2])));
-        }
-        return held;
     }
 
     private Optional<Entry> entry(BackupRef ref, Path file) throws IOException {

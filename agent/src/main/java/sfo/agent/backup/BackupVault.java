@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +20,6 @@ import sfo.agent.rules.backup.BackupParts;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.agent.rules.backup.BadBackup;
-import sfo.agent.rules.backup.JsonDiff;
 import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.BackupHeader;
@@ -45,24 +42,19 @@ final class BackupVault {
     private final Clock clock;
     private final BackupStore store;
     private final BackupSeal seal;
-    private final Consumer<Backups.NewestGood> changed;
     private final BackupIndex index = new BackupIndex();
-    private final Map<String, BackupRef> inUse;
 
     private record Loaded(BackupHeader header, ConfigBackup backup, Inventory inventory) {}
 
-    /** Verifies all stored backups. {@code changed} is called with each appliance's newest valid backup. */
-    BackupVault(Settings settings, Clock clock, Consumer<Backups.NewestGood> changed) throws IOException {
+    /** Verifies all stored backups.  */
+    BackupVault(Settings settings, Clock clock) throws IOException {
         this.settings = settings;
         this.clock = clock;
-        this.changed = changed;
         this.store = new BackupStore(settings.data().resolve("backups"));
         this.seal = BackupSeal.load(settings.tls());
-        this.inUse = new HashMap<>(store.held());
         for (BackupStore.Entry entry : store.list()) {
             entry.bad().ifPresentOrElse(why -> index.putBad(entry.ref(), why), () -> check(entry.ref()));
         }
-        index.appliances().forEach(this::tellNewest);
     }
 
     /**
@@ -210,13 +202,6 @@ final class BackupVault {
         return inventory;
     }
 
-    List<String> diff(String appliance, long before, long after) throws IOException, BadBackup {
-        return JsonDiff.lines(
-                Json.MAPPER.readTree(
-                        load(index.find(appliance, before)).backup().payload()),
-                Json.MAPPER.readTree(load(index.find(appliance, after)).backup().payload()));
-    }
-
     Backups.Found choose(String appliance, String group) {
         Duration old = settings.backups().every().multipliedBy(OLD);
         while (true) {
@@ -235,30 +220,14 @@ final class BackupVault {
         }
     }
 
-    /** Protects a backup from deletion, even across restarts. See {@link Backups.Hold}. */
-    BackupRef hold(String saga, BackupRef ref) throws IOException, BadBackup {
-        loadIfKept(ref);
-        store.hold(saga, ref);
-        inUse.put(saga, ref);
-        return ref;
-    }
-
-    /** Returns whether the saga had protected a backup. */
-    boolean release(String saga) throws IOException {
-        store.release(saga);
-        return inUse.remove(saga) != null;
-    }
-
     private void keep(ConfigBackup backup) throws IOException, BadBackup {
         BackupHeader header = BackupRules.header(backup.header());
         Loaded loaded = verified(header.ref(), backup);
         store.write(header.ref(), BackupText.write(backup));
         index.putGood(loaded.header(), loaded.inventory());
-        tellNewest(header.appliance());
         for (BackupRef gone : BackupRules.expired(
-                index.of(header.appliance()),
-                Set.copyOf(inUse.values()),
-                settings.backups().keep())) {
+                index.of(header.appliance()), settings.backups().keep())) {
+
             store.delete(gone);
             index.remove(gone);
         }
@@ -329,7 +298,6 @@ final class BackupVault {
         } catch (BadBackup | IOException e) {
             String why = e instanceof BadBackup ? e.getMessage() : "cannot be read: " + e;
             index.putBad(ref, String.valueOf(why));
-            tellNewest(ref.appliance());
             throw e;
         }
     }
@@ -353,10 +321,6 @@ final class BackupVault {
         }
         Inventory inventory = BackupRules.content(header, backup.payload(), seal.fault(backup, header.appliance()));
         return new Loaded(header, backup, inventory);
-    }
-
-    private void tellNewest(String appliance) {
-        changed.accept(new Backups.NewestGood(appliance, index.newestGood(appliance)));
     }
 
     private String self() {

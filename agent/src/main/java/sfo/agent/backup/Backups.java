@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views.BackupView;
 import sfo.protocol.model.BackupHeader;
@@ -40,8 +39,6 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     private final ActorRef<BackupSender.State> senderStates;
     private final Map<String, ActorRef<BackupSender.Command>> links = new HashMap<>();
     private final Map<String, BackupSender.State> peers = new HashMap<>();
-    private final Map<String, NewestGood> newest = new HashMap<>();
-    private final List<ActorRef<NewestGood>> watchers = new ArrayList<>();
     private final List<ActorRef<BackupRound.Command>> rounds = new ArrayList<>();
     private Optional<Inventory> inventory = Optional.empty();
     private Optional<BackupRef> atPeers = Optional.empty();
@@ -79,27 +76,11 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     /** Verifies an exported backup. With {@code trustSigner}, its certificate may come from any authority. */
     public record Read(String text, boolean trustSigner, ActorRef<StatusReply<Inventory>> replyTo) implements Command {}
 
-    /** Compares two backups, with one line per difference. */
-    public record Diff(String appliance, long before, long after, ActorRef<StatusReply<List<String>>> replyTo)
-            implements Command {}
-
     /** Verifies every stored backup now. */
     public record VerifyNow(ActorRef<StatusReply<Verified>> replyTo) implements Command {}
 
     /** Requests the backup of {@code appliance} to use for a failover of {@code group}. */
     public record NewestFor(String appliance, String group, ActorRef<StatusReply<Found>> replyTo) implements Command {}
-
-    /**
-     * Protects a backup from deletion while a saga uses it. The protection lasts until {@link Release}, even across
-     * restarts.
-     */
-    public record Hold(String saga, BackupRef ref, ActorRef<StatusReply<BackupRef>> replyTo) implements Command {}
-
-    /** Ends a {@link Hold}. An unknown saga is ignored. */
-    public record Release(String saga) implements Command {}
-
-    /** Subscribes to each appliance's newest valid backup. The current ones are sent at once. */
-    public record Watch(ActorRef<NewestGood> watcher) implements Command {}
 
     public record Sent(BackupRef ref, List<Outcome> outcomes) {}
 
@@ -121,9 +102,6 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
      */
     public record Found(
             Optional<BackupRef> ref, Optional<Duration> age, Optional<Inventory> inventory, List<Reason> reasons) {}
-
-    /** @param newest empty if the appliance has no valid backup left */
-    public record NewestGood(String appliance, Optional<Kept> newest) {}
 
     /**
      * @param hello the interval between hello messages
@@ -148,13 +126,9 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     private record NotMade(String reason, Optional<ActorRef<StatusReply<Sent>>> replyTo) implements Command {}
 
-    private record Changed(NewestGood newest) implements Command {}
-
     private record PeerState(BackupSender.State state) implements Command {}
 
     private record SetBack(BackupRef atPeer) implements Command {}
-
-    private record Unwatched(ActorRef<NewestGood> watcher) implements Command {}
 
     private record RoundOver(ActorRef<BackupRound.Command> round) implements Command {}
 
@@ -181,7 +155,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         ActorRef<Command> self = context.getSelf();
         this.vault = new SerialVault(
                 context.getSystem().dispatchers().lookup(DispatcherSelector.blocking()),
-                () -> new BackupVault(settings, clock, n -> self.tell(new Changed(n))));
+                () -> new BackupVault(settings, clock));
         senderStates = context.messageAdapter(BackupSender.State.class, PeerState::new);
         linkNewPeers();
         timers.startTimerWithFixedDelay(new TimeToMake(), settings.backups().every());
@@ -218,20 +192,14 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                 .onMessage(PeerState.class, m -> onPeerState(m.state()))
                 .onMessage(SetBack.class, this::onSetBack)
                 .onMessage(RoundOver.class, m -> onRoundOver(m.round()))
-                .onMessage(Changed.class, m -> onChanged(m.newest()))
-                .onMessage(Watch.class, this::onWatch)
-                .onMessage(Unwatched.class, this::onUnwatched)
                 .onMessage(TimeToVerify.class, m -> onTimeToVerify())
                 .onMessage(Undelivered.class, this::onUndelivered)
                 .onMessage(ListAll.class, this::onListAll)
                 .onMessage(Show.class, m -> answer(m.replyTo(), v -> v.show(m.appliance(), m.sequence())))
-                .onMessage(Diff.class, m -> answer(m.replyTo(), v -> v.diff(m.appliance(), m.before(), m.after())))
                 .onMessage(Export.class, m -> answer(m.replyTo(), v -> v.export(m.appliance(), m.sequence())))
                 .onMessage(Read.class, m -> answer(m.replyTo(), v -> v.read(m.text(), m.trustSigner())))
                 .onMessage(VerifyNow.class, m -> answer(m.replyTo(), BackupVault::verify))
                 .onMessage(NewestFor.class, m -> answer(m.replyTo(), v -> v.choose(m.appliance(), m.group())))
-                .onMessage(Hold.class, m -> answer(m.replyTo(), v -> v.hold(m.saga(), m.ref())))
-                .onMessage(Release.class, m -> log(v -> v.release(m.saga())))
                 .onMessage(Logged.class, this::onLogged)
                 .build();
     }
@@ -355,28 +323,12 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         return this;
     }
 
-    private Behavior<Command> onChanged(NewestGood now) {
-        NewestGood before = newest.put(now.appliance(), now);
-        if (!now.equals(before)) {
-            watchers.forEach(w -> w.tell(now));
-        }
-        return this;
-    }
-
-    private Behavior<Command> onWatch(Watch message) {
-        watchers.add(message.watcher());
-        getContext().watchWith(message.watcher(), new Unwatched(message.watcher()));
-        newest.values().forEach(message.watcher()::tell);
-        return this;
-    }
-
-    private Behavior<Command> onUnwatched(Unwatched message) {
-        watchers.remove(message.watcher());
-        return this;
-    }
-
     private Behavior<Command> onTimeToVerify() {
-        return log(BackupVault::verify);
+        getContext()
+                .pipeToSelf(
+                        vault.ask(BackupVault::verify),
+                        (done, failed) -> new Logged(failed == null ? "" : SerialVault.reason(failed)));
+        return this;
     }
 
     private Behavior<Command> onListAll(ListAll message) {
@@ -399,14 +351,6 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
             replyTo.tell(failed == null ? StatusReply.success(done) : StatusReply.error(SerialVault.reason(failed)));
             return new Logged("");
         });
-        return this;
-    }
-
-    private Behavior<Command> log(SerialVault.Work<?> work) {
-        getContext()
-                .pipeToSelf(
-                        vault.ask(work),
-                        (done, failed) -> new Logged(failed == null ? "" : SerialVault.reason(failed)));
         return this;
     }
 }

@@ -49,11 +49,8 @@ final class ActorSystems implements AutoCloseable {
     private final Supplier<Behavior<Void>> guardian;
     private final CountDownLatch ended = new CountDownLatch(1);
     /** Starts and ends actor systems, one at a time. */
-    private final ScheduledExecutorService lifecycle = new ScheduledThreadPoolExecutor(1, task -> {
-        Thread thread = new Thread(task, "lifecycle");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService lifecycle = new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().daemon().name("lifecycle").factory());
 
     private volatile @Nullable ActorSystem<Void> system;
     private volatile long uid;

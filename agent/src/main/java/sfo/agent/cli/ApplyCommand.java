@@ -59,7 +59,7 @@ final class ApplyCommand extends Subcommand {
 
     @Override
     protected Answer run() {
-        Views.StatusView status = session().await(operations().appliance().status());
+        Views.StatusView status = await(operations().appliance().status());
         ApplyPlan plan;
         try {
             ApplyPlan.Site site = site(this, status);
@@ -87,7 +87,7 @@ final class ApplyCommand extends Subcommand {
         if (dryRun) {
             return Answer.done("Dry run. No changes were made.", result(plan, true));
         }
-        return session().confirmed("Apply these changes to group " + plan.group() + "?", yes)
+        return confirmed("Apply these changes to group " + plan.group() + "?")
                 ? carryOut(plan)
                 : Session.unchanged().with(result(plan, false));
     }
@@ -113,7 +113,7 @@ final class ApplyCommand extends Subcommand {
         Table table = new Table("");
         plan.differences()
                 .forEach(it -> table.row(it.action().name().toLowerCase(Locale.ROOT), it.object(), it.detail()));
-        String text = table.text(session().console.width());
+        String text = table.text(width());
         if (json) {
             session().console.err(text);
         } else {
@@ -168,10 +168,7 @@ final class ApplyCommand extends Subcommand {
 
     private Answer changeShares(String group, ApplyPlan.Shares step) {
         try {
-            return session()
-                    .await(operations()
-                            .shares()
-                            .changeShares(group, step.change().get(), operator()));
+            return await(operations().shares().changeShares(group, step.change().get(), operator()));
         } catch (Invalid e) {
             return Answer.invalid(e);
         }

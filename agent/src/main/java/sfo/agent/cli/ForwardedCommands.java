@@ -56,9 +56,7 @@ public final class ForwardedCommands {
             return new ForwardedCommand.Events(List.of(), "");
         }
         if (console.claimStart()) {
-            Thread thread = new Thread(() -> run(caller, console), "sfo-forwarded");
-            thread.setDaemon(true);
-            thread.start();
+            Thread.ofPlatform().daemon().name("sfo-forwarded").start(() -> run(caller, console));
         }
         return new ForwardedCommand.Events(console.exchange(request.received(), request.reply()), "");
     }

@@ -119,7 +119,7 @@ final class RestoreCommand extends Subcommand {
     protected Answer run() {
         Names.name("group", group);
         from.forEach(Destination::parse);
-        return list ? session().await(restores().states(group, from)) : withSource(dryRun, true, this::restore);
+        return list ? await(restores().states(group, from)) : withSource(dryRun, true, this::restore);
     }
 
     @Override
@@ -136,12 +136,12 @@ final class RestoreCommand extends Subcommand {
                         Render.age(state.takenAt(), session().now()),
                         state.from(),
                         state.leftOut().isEmpty() ? "-" : FileNames.shown(state.leftOut())));
-        return table.text(session().console.width());
+        return table.text(width());
     }
 
     /** Finds the copies, and passes them on unless they are incomplete. */
     private Answer withSource(boolean readsFiles, boolean namesCopies, Function<Source, Answer> next) {
-        Answer inspected = session().await(restores().inspect(group, from, Optional.ofNullable(at), readsFiles));
+        Answer inspected = await(restores().inspect(group, from, Optional.ofNullable(at), readsFiles));
         if (!(inspected.body().orElse(null) instanceof Source source)) {
             return inspected;
         }
@@ -191,7 +191,7 @@ final class RestoreCommand extends Subcommand {
     private Answer restore(Source source) {
         String checked =
                 "Dry run: the copy is " + (source.complete() ? "complete" : "incomplete") + ". No changes were made.";
-        Answer admitted = session().await(restores().admit(source, intoEmpty));
+        Answer admitted = await(restores().admit(source, intoEmpty));
         if (admitted.exit() != ExitCode.DONE) {
             return dryRun
                     ? Answer.done(checked + " A restore here would be refused: "
@@ -201,7 +201,7 @@ final class RestoreCommand extends Subcommand {
                                     .orElse(admitted.text()))
                     : admitted;
         }
-        Views.StatusView status = session().await(operations().appliance().status());
+        Views.StatusView status = await(operations().appliance().status());
         ApplyPlan.Site here = ApplyCommand.site(this, status);
         String file = GroupExport.hocon(site.file(
                 source.group(),
@@ -220,7 +220,7 @@ final class RestoreCommand extends Subcommand {
         }
         ApplyPlan plan = StandaloneFile.read(Path.of(group), file, top -> ApplyPlan.of(top, here, false));
         requireSuitableVolumes(source, plan.outcome());
-        Answer members = session().await(restores().checkMembers(source, plan.outcome()));
+        Answer members = await(restores().checkMembers(source, plan.outcome()));
         if (members.exit() != ExitCode.DONE) {
             return members;
         }
@@ -232,7 +232,7 @@ final class RestoreCommand extends Subcommand {
                         .withUsers(copied.users())
                         .withUnits(copied.units())
                         .withServices(copied.services()),
-                session().console.width()));
+                width()));
         takenOver(source, plan.outcome())
                 .forEach(copy -> show("From its next sync, the restored group takes over " + copy.location()
                         + ". For a rehearsal, add --disable-jobs.\n"));
@@ -240,7 +240,7 @@ final class RestoreCommand extends Subcommand {
             return Answer.done(checked);
         }
         // Verifying the files takes long, so it follows everything else that can refuse the restore.
-        return session().confirmed("Restore group " + group + " on these appliances?", yes)
+        return confirmed("Restore group " + group + " on these appliances?")
                 ? withSource(true, false, verified -> carryOut(verified, plan))
                 : Session.unchanged();
     }
@@ -259,14 +259,13 @@ final class RestoreCommand extends Subcommand {
     private Answer carryOut(Source source, ApplyPlan plan) {
         session().console.onDetach("sfo: detached; only the current step continues. To finish, repeat the command.");
         List<Supplier<Answer>> steps = new ArrayList<>();
-        Supplier<Answer> record = () -> session().await(restores().begin(source));
+        Supplier<Answer> record = () -> await(restores().begin(source));
         steps.add(record);
         plan.steps().forEach(step -> steps.addAll(List.of(() -> create((ApplyPlan.Command) step), record)));
         steps.add(() -> session().follow(news -> restores().fill(source, operator(), news), steps()));
         steps.add(() -> {
             restoreSettings(source.group());
-            return session()
-                    .await(restores().finish(source, !disableJobs, takenOver(source, plan.outcome()), operator()));
+            return await(restores().finish(source, !disableJobs, takenOver(source, plan.outcome()), operator()));
         });
         for (Supplier<Answer> step : steps) {
             Answer answer = step.get();

@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.PeerOperations.Outcome;
@@ -94,8 +95,7 @@ final class SwitchCommands extends CommandGroup {
             if (verbose) {
                 arguments.add("-v");
             }
-            RemoteCommand command =
-                    new RemoteCommand(arguments, session().console.width());
+            RemoteCommand command = new RemoteCommand(arguments, width());
             Operations operations = operations();
             PeerOperations peers = operations.peers();
             Map<String, CompletionStage<Reply>> remote = new HashMap<>();
@@ -109,7 +109,7 @@ final class SwitchCommands extends CommandGroup {
                         pending == null
                                 ? new Reply(
                                         name, Outcome.ANSWERED, ReadOnlyCommands.run(command, () -> operations, name))
-                                : session().await(pending)));
+                                : await(pending)));
             }
             return summary(answers);
         }
@@ -154,13 +154,11 @@ final class SwitchCommands extends CommandGroup {
 
         @Override
         protected String render(Object body) {
-            return ((List<?>) body)
-                    .stream()
-                            .map(MemberAnswer.class::cast)
-                            .map(answer -> "== " + answer.appliance()
-                                    + (answer.exit() == 0 ? "" : " (exit code " + answer.exit() + ")") + " ==\n"
-                                    + answer.output() + answer.error())
-                            .collect(Collectors.joining("\n"));
+            return Render.all(MemberAnswer.class, body).stream()
+                    .map(answer -> "== " + answer.appliance()
+                            + (answer.exit() == 0 ? "" : " (exit code " + answer.exit() + ")") + " ==\n"
+                            + answer.output() + answer.error())
+                    .collect(Collectors.joining("\n"));
         }
     }
 }

@@ -71,7 +71,8 @@ public final class ControlServer implements AutoCloseable {
     private final int selfUid;
     private final UserPrincipal root;
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
-    private final ExecutorService commands = Executors.newCachedThreadPool(work -> daemon(work, "sfo-command"));
+    private final ExecutorService commands = Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("sfo-command").factory());
     private final Thread mover;
 
     /**
@@ -109,9 +110,7 @@ public final class ControlServer implements AutoCloseable {
     }
 
     private static Thread daemon(Runnable work, String name) {
-        Thread thread = new Thread(work, name);
-        thread.setDaemon(true);
-        return thread;
+        return Thread.ofPlatform().daemon().name(name).unstarted(work);
     }
 
     /** Binds under a temporary name and renames, so that the path is never missing and never has the wrong mode. */

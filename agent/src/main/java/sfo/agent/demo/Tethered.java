@@ -11,9 +11,7 @@ public final class Tethered {
     private Tethered() {}
 
     public static void main(String[] words) {
-        Thread tether = new Thread(Tethered::watch, "tether");
-        tether.setDaemon(true);
-        tether.start();
+        Thread.ofPlatform().daemon().name("tether").start(Tethered::watch);
         Main.main(words);
     }
 

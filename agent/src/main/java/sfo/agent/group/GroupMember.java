@@ -43,6 +43,7 @@ import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.member.replication.Assignment;
 import sfo.agent.rules.member.replication.BackingAuthority;
 import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.saga.SagaState;
 import sfo.agent.rules.saga.SagaViews;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
@@ -179,42 +180,31 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     @Override
     public CommandHandler<Command, GroupEvent, GroupState> commandHandler() {
-        return newCommandHandlerBuilder()
-                .forAnyState()
-                .onCommand(PeerSays.class, (state, c) -> received(state, c.message()))
-                .onCommand(In.class, (state, c) -> on(state, c.input()))
-                .onCommand(PrepareStop.class, (state, c) -> {
-                    stop = c;
-                    return on(state, new Input.StopRequested());
-                })
-                .onCommand(MirrorsAre.class, (state, c) -> on(state, new Input.Mirrors(c.states())))
-                .onCommand(
-                        Wanted.class,
-                        (state, c) ->
-                                on(state, new Input.Request(operators.asks(c.reply(), c.progress()), c.request())))
-                .onCommand(
-                        MirrorWanted.class,
-                        (state, c) ->
-                                on(state, new Input.MirrorRequest(operators.asks(c.reply()), c.volume(), c.wanted())))
-                .onCommand(SagaTold.class, (state, c) -> sagaTold(state, c.news()))
-                .onCommand(
-                        ShowSaga.class,
-                        (state, c) -> Effect()
-                                .none()
-                                .thenRun(s -> sagas.show(
-                                        c.saga(),
-                                        saga -> c.reply()
-                                                .complete(saga.history().rows(saga)))))
-                .onCommand(
-                        ShowCheckpoint.class,
-                        (state, c) -> Effect()
-                                .none()
-                                .thenRun(s ->
-                                        sagas.show(c.saga(), saga -> c.reply().complete(SagaViews.checkpoint(saga)))))
-                .onCommand(
-                        Show.class,
-                        (state, c) -> Effect().none().thenRun(s -> c.reply().complete(known(s))))
-                .build();
+        return newCommandHandlerBuilder().forAnyState().onAnyCommand(this::command);
+    }
+
+    private Effect<GroupEvent, GroupState> command(GroupState state, Command command) {
+        return switch (command) {
+            case PeerSays c -> received(state, c.message());
+            case In c -> on(state, c.input());
+            case PrepareStop c -> {
+                stop = c;
+                yield on(state, new Input.StopRequested());
+            }
+            case MirrorsAre c -> on(state, new Input.Mirrors(c.states()));
+            case Wanted c -> on(state, new Input.Request(operators.asks(c.reply(), c.progress()), c.request()));
+            case MirrorWanted c ->
+                on(state, new Input.MirrorRequest(operators.asks(c.reply()), c.volume(), c.wanted()));
+            case SagaTold c -> sagaTold(state, c.news());
+            case ShowSaga c ->
+                show(c.saga(), saga -> c.reply().complete(saga.history().rows(saga)));
+            case ShowCheckpoint c -> show(c.saga(), saga -> c.reply().complete(SagaViews.checkpoint(saga)));
+            case Show c -> Effect().none().thenRun(s -> c.reply().complete(known(s)));
+        };
+    }
+
+    private Effect<GroupEvent, GroupState> show(String saga, Consumer<SagaState> reply) {
+        return Effect().none().thenRun(_ -> sagas.show(saga, reply));
     }
 
     private Effect<GroupEvent, GroupState> on(GroupState state, Input input) {

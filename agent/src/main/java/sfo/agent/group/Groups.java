@@ -172,56 +172,46 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
 
     @Override
     public CommandHandler<Object, RegistryEvent, Known> commandHandler() {
-        return newCommandHandlerBuilder()
-                .forAnyState()
-                .onCommand(ToMember.class, (known, c) -> pass(known, c.group(), true, c.command()))
-                .onCommand(GroupMessage.class, (known, message) -> {
-                    around.peers().heardDirectly(message.from());
-                    return groupMessage(known, message);
-                })
-                .onCommand(Relayed.class, (known, c) -> {
-                    around.peers().heardByDetour(c.message().from());
-                    return groupMessage(known, c.message());
-                })
-                .onCommand(
-                        any -> any instanceof MirrorMessage m && isWitness(m.from()),
-                        (known, m) -> ignore(((MirrorMessage) m).from()))
-                .onCommand(AskReplica.class, (known, c) -> Effect().none().thenRun(s -> askReplica(c)))
-                .onCommand(
-                        MirrorMessage.ReplicaCreated.class,
-                        (known, m) -> Effect().none().thenRun(s -> replicaCreated(m)))
-                .onCommand(
-                        MirrorMessage.ReplicaWorking.class,
-                        (known, m) -> Effect().none().thenRun(s -> replicaWorking(m)))
-                .onCommand(
-                        MirrorMessage.Sums.class,
-                        (known, m) ->
-                                Effect().none().thenRun(s -> around.checksums().onAnswer(m)))
-                .onCommand(
-                        MirrorMessage.class,
-                        (known, m) -> Effect().none().thenRun(s -> mirrors.tell(new Mirrors.PeerSays(m))))
-                .onCommand(
-                        SurveyMessage.AskSurvey.class,
-                        (known, m) -> Effect()
-                                .none()
-                                .thenRun(s -> surveyed(
-                                        m.storage(),
-                                        m.group(),
-                                        m.destinations(),
-                                        survey -> around.peers()
-                                                .tell(
-                                                        m.from(),
-                                                        new SurveyMessage.Survey(around.self(), m.id(), survey)))))
-                .onCommand(SurveyMessage.Survey.class, this::surveyAnswered)
-                .onCommand(Survey.class, this::survey)
-                .onCommand(ToServices.class, (known, c) -> Effect().none().thenRun(s -> services.tell(c.command())))
-                .onCommand(Holding.class, (known, c) -> Effect().none().thenRun(s -> holding(s, c)))
-                .onCommand(Changed.class, (known, c) -> Effect().none().thenRun(s -> updateHost(s, c)))
-                .onCommand(Described.class, (known, c) -> Effect().none().thenRun(s -> described(s, c)))
-                .onCommand(
-                        Names.class,
-                        (known, c) -> Effect().none().thenRun(s -> c.reply().accept(s.groups())))
-                .build();
+        return newCommandHandlerBuilder().forAnyState().onAnyCommand(this::command);
+    }
+
+    private Effect<RegistryEvent, Known> command(Known known, Object command) {
+        return switch (command) {
+            case ToMember c -> pass(known, c.group(), true, c.command());
+            case GroupMessage message -> {
+                around.peers().heardDirectly(message.from());
+                yield groupMessage(known, message);
+            }
+            case Relayed c -> {
+                around.peers().heardByDetour(c.message().from());
+                yield groupMessage(known, c.message());
+            }
+            case MirrorMessage m when isWitness(m.from()) -> ignore(m.from());
+            default -> handle(known, command) ? Effect().none() : Effect().unhandled();
+        };
+    }
+
+    /** Handles a command that stores nothing. Returns false if it is unknown. */
+    private boolean handle(Known known, Object command) {
+        switch (command) {
+            case AskReplica c -> askReplica(c);
+            case MirrorMessage.ReplicaCreated m -> replicas.complete(List.of(m.from(), m.group(), m.volume()), m);
+            case MirrorMessage.ReplicaWorking m -> replicas.onWorking(List.of(m.from(), m.group(), m.volume()));
+            case MirrorMessage.Sums m -> around.checksums().onAnswer(m);
+            case MirrorMessage m -> mirrors.tell(new Mirrors.PeerSays(m));
+            case SurveyMessage.AskSurvey m -> answer(m);
+            case SurveyMessage.Survey m -> surveys.complete(m.id(), m.survey());
+            case Survey c -> survey(c);
+            case ToServices c -> services.tell(c.command());
+            case Holding c -> holding(known, c);
+            case Changed c -> updateHost(known, c);
+            case Described c -> described(known, c);
+            case Names c -> c.reply().accept(known.groups());
+            default -> {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Goes by this appliance's settings, because the administrator of a witness can change those of the witness. */
@@ -356,41 +346,26 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         });
     }
 
-    private Effect<RegistryEvent, Known> survey(Known known, Survey c) {
-        return Effect().none().thenRun(s -> {
-            if (c.appliance().equals(around.self())) {
-                surveyed(
-                        c.storage(),
-                        c.group(),
-                        c.destinations(),
-                        survey -> c.reply().complete(survey));
-            } else {
-                String id = UUID.randomUUID().toString();
-                surveys.expect(id, c.reply());
-                around.peers()
-                        .tell(
-                                c.appliance(),
-                                new SurveyMessage.AskSurvey(
-                                        around.self(), id, c.storage(), c.group(), c.destinations()));
-            }
-        });
+    private void survey(Survey c) {
+        if (c.appliance().equals(around.self())) {
+            surveyed(c.storage(), c.group(), c.destinations(), c.reply()::complete);
+        } else {
+            String id = UUID.randomUUID().toString();
+            surveys.expect(id, c.reply());
+            var ask = new SurveyMessage.AskSurvey(around.self(), id, c.storage(), c.group(), c.destinations());
+            around.peers().tell(c.appliance(), ask);
+        }
     }
 
-    private Effect<RegistryEvent, Known> surveyAnswered(Known known, SurveyMessage.Survey m) {
-        return Effect().none().thenRun(s -> surveys.complete(m.id(), m.survey()));
+    private void answer(SurveyMessage.AskSurvey m) {
+        Consumer<SurveyView> reply =
+                survey -> around.peers().tell(m.from(), new SurveyMessage.Survey(around.self(), m.id(), survey));
+        surveyed(m.storage(), m.group(), m.destinations(), reply);
     }
 
     private void askReplica(AskReplica c) {
         replicas.expect(List.of(c.appliance(), c.request().group(), c.volume().name()), c.reply(), c.onWorking());
         around.peers().tell(c.appliance(), c.request());
-    }
-
-    private void replicaCreated(MirrorMessage.ReplicaCreated m) {
-        replicas.complete(List.of(m.from(), m.group(), m.volume()), m);
-    }
-
-    private void replicaWorking(MirrorMessage.ReplicaWorking m) {
-        replicas.onWorking(List.of(m.from(), m.group(), m.volume()));
     }
 
     /** @param withStorage whether to also discover storage */

@@ -95,9 +95,7 @@ final class ServiceRunner {
     }
 
     private static void thread(AutoService service, Runnable work) {
-        Thread thread = new Thread(work, "auto-" + service.name());
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("auto-" + service.name()).start(work);
     }
 
     private End end(GroupDefinition group, AutoService service, ServiceHistory begun) {

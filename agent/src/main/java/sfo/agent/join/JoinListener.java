@@ -52,11 +52,13 @@ final class JoinListener {
                 parameters.setSSLParameters(only13);
             }
         });
-        workers = new ThreadPoolExecutor(THREADS, THREADS, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16), task -> {
-            Thread thread = new Thread(task, "join");
-            thread.setDaemon(true);
-            return thread;
-        });
+        workers = new ThreadPoolExecutor(
+                THREADS,
+                THREADS,
+                0,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(16),
+                Thread.ofPlatform().daemon().name("join").factory());
         server.setExecutor(workers);
         server.createContext(JoinRequest.PATH, exchange -> answer(exchange, admission));
         server.start();

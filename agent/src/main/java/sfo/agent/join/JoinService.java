@@ -37,11 +37,8 @@ public final class JoinService implements AutoCloseable {
     private final Settings settings;
     private final Path authorityKey;
     private final TokenStore tokens;
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "join-port");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("join-port").factory());
     private final AtomicReference<@Nullable JoinListener> listener = new AtomicReference<>();
 
     private JoinService(PeerRegistry registry, Clock clock) {

@@ -26,11 +26,8 @@ public final class Forwarder implements AutoCloseable {
     private final ServerSocket listener;
     private final Target target;
     private final Semaphore connections = new Semaphore(MAX_CONNECTIONS);
-    private final ExecutorService threads = Executors.newCachedThreadPool(work -> {
-        Thread thread = new Thread(work, "lab-forwarder");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService threads = Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("lab-forwarder").factory());
 
     private Forwarder(ServerSocket listener, Target target) {
         this.listener = listener;

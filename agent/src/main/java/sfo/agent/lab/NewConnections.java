@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,6 +30,8 @@ import sfo.ops.exec.Exec;
  * second, which would otherwise be measured as part of the outage.
  */
 final class NewConnections implements Workload {
+    private static final ThreadFactory DAEMONS =
+            Thread.ofPlatform().daemon().name("new-connections").factory();
     private static final long PACE_MILLIS = 1000;
     private static final Duration LIMIT = Duration.ofSeconds(2);
     private static final int AT_ONCE = 3;
@@ -51,9 +54,8 @@ final class NewConnections implements Workload {
     private final IoLog log = new IoLog();
     private final AtomicLong next = new AtomicLong();
     private final ConcurrentSkipListSet<Long> acknowledged = new ConcurrentSkipListSet<>();
-    private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor(NewConnections::daemon);
-    private final ThreadPoolExecutor attempts =
-            (ThreadPoolExecutor) Executors.newFixedThreadPool(AT_ONCE, NewConnections::daemon);
+    private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor(DAEMONS);
+    private final ThreadPoolExecutor attempts = (ThreadPoolExecutor) Executors.newFixedThreadPool(AT_ONCE, DAEMONS);
 
     private NewConnections(String name, Sandbox client, Path files, BooleanSupplier accepts, Words words) {
         this.accepts = accepts;
@@ -61,12 +63,6 @@ final class NewConnections implements Workload {
         this.client = client;
         this.files = files;
         this.words = words;
-    }
-
-    private static Thread daemon(Runnable work) {
-        Thread thread = new Thread(work, "new-connections");
-        thread.setDaemon(true);
-        return thread;
     }
 
     static NewConnections smb(Sandbox client, String share, Path files, BooleanSupplier accepts) {

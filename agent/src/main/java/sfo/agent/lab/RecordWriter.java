@@ -32,8 +32,7 @@ public abstract class RecordWriter implements Workload {
     RecordWriter(String name, Duration pace) {
         this.name = name;
         this.pace = pace.toNanos();
-        this.thread = new Thread(this::work, name);
-        thread.setDaemon(true);
+        this.thread = Thread.ofPlatform().daemon().name(name).unstarted(this::work);
     }
 
     /** Called before the first write. */

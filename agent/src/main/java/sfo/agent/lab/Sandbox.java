@@ -78,9 +78,7 @@ public final class Sandbox {
     }
 
     private static void daemon(Runnable work) {
-        Thread thread = new Thread(work, "lab-reader");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("lab-reader").start(work);
     }
 
     private static String await(CompletableFuture<String> line, Path log) throws IOException {

@@ -46,11 +46,8 @@ public final class HelloClient implements AutoCloseable {
 
     private static final Duration RESULT = Duration.ofSeconds(15);
 
-    private final ExecutorService threads = Executors.newFixedThreadPool(2, task -> {
-        Thread thread = new Thread(task, "hello-client");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService threads = Executors.newFixedThreadPool(
+            2, Thread.ofPlatform().daemon().name("hello-client").factory());
     private final HttpClient http;
     private final SSLSocketFactory sockets;
     /** The timeout for each appliance. It doubles after each timeout, and a prompt answer resets it. */

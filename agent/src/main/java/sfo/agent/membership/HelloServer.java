@@ -74,12 +74,13 @@ public final class HelloServer implements AutoCloseable {
         });
         server.createContext("/hello", exchange -> answer(exchange, self));
         // When the pool and queue are full, connections are dropped. Peers retry after a second.
-        ThreadPoolExecutor workers =
-                new ThreadPoolExecutor(THREADS, THREADS, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(64), task -> {
-                    Thread thread = new Thread(task, "hello");
-                    thread.setDaemon(true);
-                    return thread;
-                });
+        ThreadPoolExecutor workers = new ThreadPoolExecutor(
+                THREADS,
+                THREADS,
+                30,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(64),
+                Thread.ofPlatform().daemon().name("hello").factory());
         workers.allowCoreThreadTimeOut(true);
         server.setExecutor(workers);
         HelloServer started = new HelloServer(server, workers);

@@ -65,11 +65,8 @@ public final class HelloWatch implements AutoCloseable {
     public HelloWatch(List<Settings.Peer> peers, HelloClient client) {
         this.peers = peers;
         this.client = client;
-        clock = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "hello-watch");
-            thread.setDaemon(true);
-            return thread;
-        });
+        clock = new ScheduledThreadPoolExecutor(
+                1, Thread.ofPlatform().daemon().name("hello-watch").factory());
     }
 
     /** Polls now, and periodically from then on. */

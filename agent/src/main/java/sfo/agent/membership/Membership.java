@@ -30,15 +30,12 @@ import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 import sfo.protocol.peer.Hello;
 
-/** Provides the cluster's membership as a view that can be read and watched. The view never authorises an action. */
+/** Provides the cluster's membership as a view. The view never authorises an action. */
 public final class Membership extends AbstractBehavior<Membership.Command> {
     public sealed interface Command {}
 
     /** Requests all members and configured peers, with this appliance first. */
     public record Get(ActorRef<List<Views.MemberView>> replyTo) implements Command {}
-
-    /** Subscribes to the view, which is sent now and after every change. */
-    public record Watch(ActorRef<List<Views.MemberView>> watcher) implements Command {}
 
     /**
      * Downs an appliance once the cluster finds it unreachable. Only a failover sends this.
@@ -52,8 +49,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     public record PeerAdded() implements Command {}
 
     private record Changed(ClusterEvent.ClusterDomainEvent event) implements Command {}
-
-    private record WatcherGone(ActorRef<List<Views.MemberView>> watcher) implements Command {}
 
     /** The cluster finds a dead member unreachable within this time. */
     private static final Duration UNREACHABLE_WITHIN = Duration.ofMinutes(1);
@@ -69,7 +64,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     /** When the downing of each member was requested. */
     private final Map<UniqueAddress, Long> toDown = new HashMap<>();
 
-    private final Set<ActorRef<List<Views.MemberView>>> watchers = new HashSet<>();
     private @Nullable Address leader;
 
     /** @param publish receives the members after every change, for the hello endpoint */
@@ -112,8 +106,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Get.class, this::get)
-                .onMessage(Watch.class, this::watch)
-                .onMessage(WatcherGone.class, this::watcherGone)
                 .onMessage(DownAppliance.class, this::down)
                 .onMessage(PeerAdded.class, added -> peerAdded())
                 .onMessage(Changed.class, this::changed)
@@ -122,19 +114,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
 
     private Behavior<Command> get(Get get) {
         get.replyTo().tell(view());
-        return this;
-    }
-
-    private Behavior<Command> watch(Watch watch) {
-        if (watchers.add(watch.watcher())) {
-            getContext().watchWith(watch.watcher(), new WatcherGone(watch.watcher()));
-        }
-        watch.watcher().tell(view());
-        return this;
-    }
-
-    private Behavior<Command> watcherGone(WatcherGone gone) {
-        watchers.remove(gone.watcher());
         return this;
     }
 
@@ -213,8 +192,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
                         member.uniqueAddress().longUid(),
                         state(member)))
                 .toList());
-        List<Views.MemberView> view = view();
-        watchers.forEach(watcher -> watcher.tell(view));
         return this;
     }
 

@@ -64,8 +64,8 @@ public final class ClusterView implements AutoCloseable {
     private final Supplier<ReportOperations> reports;
     private final Map<String, Source> sources = new TreeMap<>();
     private final Map<String, Periods> charts = new TreeMap<>();
-    private final ScheduledExecutorService clock =
-            Executors.newSingleThreadScheduledExecutor(task -> Monitor.daemon(task, "cluster-view"));
+    private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("cluster-view").factory());
     private boolean started;
 
     /** @param reports throws while the actor system is not running */

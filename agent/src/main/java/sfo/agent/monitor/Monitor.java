@@ -64,8 +64,8 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     private volatile List<Channel> channels = List.of();
     private volatile Optional<Heartbeat> heartbeat = Optional.empty();
     private volatile boolean on;
-    private final ScheduledExecutorService clock =
-            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "monitor"));
+    private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("monitor").factory());
     private final long started = millis();
     private final Instant startedAt = Instant.now();
 
@@ -278,16 +278,10 @@ public final class Monitor implements AlertOperations, AutoCloseable {
                 .flatMap(channel -> Stream.ofNullable(outboxes.get(channel)))
                 .map(outbox -> CompletableFuture.supplyAsync(
                         () -> outbox.sendNow(message),
-                        task -> daemon(task, "alert test").start()))
+                        Thread.ofPlatform().daemon().name("alert test")::start))
                 .toList();
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
                 .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
-    }
-
-    static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     private static long millis() {

@@ -28,8 +28,8 @@ final class Outbox implements AutoCloseable {
     Outbox(Channel channel, Duration firstRetry) {
         this.channel = channel;
         this.firstRetry = firstRetry;
-        this.thread = new Thread(this::run, "alerts " + channel.name());
-        thread.setDaemon(true);
+        this.thread =
+                Thread.ofPlatform().daemon().name("alerts " + channel.name()).unstarted(this::run);
     }
 
     void start() {

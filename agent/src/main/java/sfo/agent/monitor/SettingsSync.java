@@ -51,11 +51,8 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
 
     private final Path file;
     private final CompletableFuture<Wiring> wiring = new CompletableFuture<>();
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread daemon = new Thread(task, "shared-settings");
-        daemon.setDaemon(true);
-        return daemon;
-    });
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("shared-settings").factory());
     private SharedSettings current;
     private String problem = "";
     private volatile String url = "";

@@ -46,11 +46,8 @@ public final class RepairTimer implements AutoCloseable {
     private final Supplier<List<GroupDefinition>> owned;
     private final Screening screening;
     private final Map<String, Watched> watched = new HashMap<>();
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(work -> {
-        Thread thread = new Thread(work, "repairs");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("repairs").factory());
 
     public RepairTimer(ReplicaRepairs repairs, Supplier<List<GroupDefinition>> owned, Screening screening) {
         this.repairs = repairs;

@@ -68,11 +68,8 @@ public final class DataDirectory implements AutoCloseable {
     private int checkCount;
     private Optional<String> unwritable = Optional.empty();
     private volatile Optional<String> fault = Optional.empty();
-    private final ScheduledThreadPoolExecutor watch = new ScheduledThreadPoolExecutor(1, work -> {
-        Thread thread = new Thread(work, "disk-watch");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledThreadPoolExecutor watch = new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().daemon().name("disk-watch").factory());
 
     private DataDirectory(Path folder, FileChannel channel, FileStore disk) {
         this.folder = folder;

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -41,6 +42,8 @@ import sfo.protocol.peer.RemoteCommand;
  * so a hung volume or command costs only that item.
  */
 public final class SupportBundle {
+    private static final ThreadFactory DAEMONS =
+            Thread.ofPlatform().daemon().name("sfo-support-bundle").factory();
     /** The time limit of one item. */
     public static final Duration ITEM_LIMIT = Duration.ofSeconds(15);
 
@@ -71,8 +74,8 @@ public final class SupportBundle {
     private final ZipOutputStream zip;
     private final Duration itemLimit;
     private final Call total;
-    private final ExecutorService readers = Executors.newCachedThreadPool(SupportBundle::daemon);
-    private final ExecutorService commands = Executors.newFixedThreadPool(PARALLEL_COMMANDS, SupportBundle::daemon);
+    private final ExecutorService readers = Executors.newCachedThreadPool(DAEMONS);
+    private final ExecutorService commands = Executors.newFixedThreadPool(PARALLEL_COMMANDS, DAEMONS);
     private final List<String> entries = new ArrayList<>();
     private final List<Missing> missing = new ArrayList<>();
     private Redaction redaction = new Redaction(List.of());
@@ -256,11 +259,5 @@ public final class SupportBundle {
 
     private static String pretty(JsonNode json) throws JsonProcessingException {
         return Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(json) + "\n";
-    }
-
-    private static Thread daemon(Runnable work) {
-        Thread thread = new Thread(work, "sfo-support-bundle");
-        thread.setDaemon(true);
-        return thread;
     }
 }

@@ -290,9 +290,7 @@ public final class Actions {
                         reason,
                         inTheWay)
                 .map(entry -> {
-                    Thread thread = new Thread(() -> carryOut(entry, action, options), "dashboard-action");
-                    thread.setDaemon(true);
-                    thread.start();
+                    Thread.ofPlatform().daemon().name("dashboard-action").start(() -> carryOut(entry, action, options));
                     return new Response(202, Response.JSON, Json.bytes(entry));
                 })
                 .orElseGet(() -> Response.text(409, "Another action is running. Wait until it has ended."));

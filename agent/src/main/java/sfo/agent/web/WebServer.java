@@ -57,11 +57,12 @@ public final class WebServer implements AutoCloseable {
             server = HttpServer.create(settings.listen(), WAITING);
         }
         ThreadPoolExecutor workers = new ThreadPoolExecutor(
-                THREADS, THREADS, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING), task -> {
-                    Thread thread = new Thread(task, "http");
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                THREADS,
+                THREADS,
+                30,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(WAITING),
+                Thread.ofPlatform().daemon().name("http").factory());
         workers.allowCoreThreadTimeOut(true);
         server.setExecutor(workers);
         server.createContext("/", exchange -> {

@@ -10,7 +10,6 @@ import java.security.GeneralSecurityException;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -44,8 +43,6 @@ class BackupVaultTest {
     @TempDir
     Path dir;
 
-    private final List<Backups.NewestGood> told = new ArrayList<>();
-
     @BeforeAll
     static void keys() throws IOException, GeneralSecurityException {
         pki = new TestPki(keys.resolve("ours"), "authority");
@@ -75,7 +72,7 @@ class BackupVaultTest {
         assertThat(Path.of(file(newer).toString().replace(".json", ".why")))
                 .content()
                 .contains("checksum");
-        assertThat(told.get(told.size() - 1).newest().orElseThrow().ref()).isEqualTo(older);
+        assertThat(own.newest("a").orElseThrow().ref()).isEqualTo(older);
         assertThat(own.show("a", older.sequence())).isEqualTo(FIRST);
     }
 
@@ -103,7 +100,6 @@ class BackupVaultTest {
         BackupRef kept = own.make(FIRST, true, Optional.empty()).orElseThrow().ref();
 
         assertThatThrownBy(() -> own.supply(expired, List.of(0))).isInstanceOf(BadBackup.class);
-        assertThatThrownBy(() -> own.hold("saga", expired)).isInstanceOf(BadBackup.class);
         assertThat(own.all()).extracting(backup -> backup.ref()).containsExactly(kept);
     }
 
@@ -172,7 +168,7 @@ class BackupVaultTest {
 
     @Test
     void rejectsSignatureOfAnotherAppliance() throws Exception {
-        BackupVault other = new BackupVault(Samples.settings("a", dir.resolve("x"), pki.of("b")), NOON, told::add);
+        BackupVault other = new BackupVault(Samples.settings("a", dir.resolve("x"), pki.of("b")), NOON);
         assertThatThrownBy(() -> other.make(FIRST, true, Optional.empty()))
                 .isInstanceOf(BadBackup.class)
                 .hasMessageContaining("signed by b: expected a");
@@ -205,44 +201,21 @@ class BackupVaultTest {
     }
 
     @Test
-    void historyIsBoundedAndAHeldBackupSurvivesARestart() throws Exception {
+    void historyIsBoundedAcrossARestart() throws Exception {
         BackupVault vault = open("a");
-        BackupRef held =
+        BackupRef first =
                 vault.make(inventory(0), false, Optional.empty()).orElseThrow().ref();
-        vault.hold("saga-media-1", held);
         for (int i = 1; i <= 9; i++) {
             vault.make(inventory(i), false, Optional.empty());
         }
+        // Earlier releases made this directory, and never put anything into it.
+        Files.createDirectory(dir.resolve("a/backups/.in-use"));
         BackupVault again = open("a");
         again.make(inventory(10), false, Optional.empty());
-        assertThat(again.all()).extracting(k -> k.ref().sequence()).containsExactly(1L, 7L, 8L, 9L, 10L, 11L);
-
-        assertThat(again.release("saga-media-1")).isTrue();
-        again.make(inventory(11), false, Optional.empty());
-        assertThat(again.all()).extracting(k -> k.ref().sequence()).containsExactly(8L, 9L, 10L, 11L, 12L);
-        try (Stream<Path> files = Files.list(file(held).getParent())) {
+        assertThat(again.all()).extracting(k -> k.ref().sequence()).containsExactly(7L, 8L, 9L, 10L, 11L);
+        try (Stream<Path> files = Files.list(file(first).getParent())) {
             assertThat(files).hasSize(5);
         }
-    }
-
-    @Test
-    void diffListsEachChangedValue() throws Exception {
-        BackupVault vault = open("a");
-        vault.make(
-                Samples.inventory("a", List.of(Samples.share("films", 1, false)), Map.of("x", "1")),
-                true,
-                Optional.empty());
-        vault.make(
-                Samples.inventory("a", List.of(Samples.share("films", 1, true)), Map.of("y", "2")),
-                true,
-                Optional.empty());
-        assertThat(vault.diff("a", 1, 2))
-                .containsExactly(
-                        "- files.x: \"1\"",
-                        "+ files.y: \"2\"",
-                        "  groups[media].shares[films].readOnly: false -> true");
-        assertThatThrownBy(() -> vault.diff("a", 1, 9))
-                .hasMessageContaining("expected one of [1, 2]; see: sfo backup list");
     }
 
     @Test
@@ -291,7 +264,7 @@ class BackupVaultTest {
 
     private BackupVault open(String appliance, String folder, TestPki keys)
             throws IOException, GeneralSecurityException {
-        return new BackupVault(Samples.settings(appliance, dir.resolve(folder), keys.of(appliance)), NOON, told::add);
+        return new BackupVault(Samples.settings(appliance, dir.resolve(folder), keys.of(appliance)), NOON);
     }
 
     private Path file(BackupRef ref) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import akka.actor.testkit.typed.javadsl.TestProbe;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,20 +76,15 @@ class BackupsTest {
     }
 
     @Test
-    void replicatesAChangeAndNotifiesWatchers() throws Exception {
+    void replicatesEachChange() throws Exception {
         startA(RARELY, pki);
         startB();
-        TestProbe<Backups.NewestGood> checks = b().kit().createTestProbe();
-        b().backups.tell(new Backups.Watch(checks.ref()));
 
         Instant beforeChange = Instant.now();
         a().has(inventory(1));
-        Backups.NewestGood told = checks.receiveMessage(SOON);
-        assertThat(told.appliance()).isEqualTo("a");
-        assertThat(told.newest().orElseThrow().groups()).containsExactly("media");
+        await().atMost(SOON).until(() -> newestAtB() == 1);
         a().has(inventory(2));
-        assertThat(checks.receiveMessage(SOON).newest().orElseThrow().ref().sequence())
-                .isEqualTo(2);
+        await().atMost(SOON).until(() -> newestAtB() == 2);
         a().has(inventory(2));
 
         Backups.Found found = b().ask(r -> new Backups.NewestFor("a", "media", r));
@@ -102,8 +96,6 @@ class BackupsTest {
                 "a lists b's copy",
                 () -> list(a()).stream().anyMatch(v -> v.keptBy().equals("b") && v.sequence() == 2));
         assertThat(list(b())).extracting(BackupView::sequence).containsExactly(2L, 1L);
-        assertThat(b().<List<String>>ask(r -> new Backups.Diff("a", 1, 2, r)))
-                .containsExactly("  files.version: \"v1\" -> \"v2\"");
         assertThat(b().<Backups.Verified>ask(Backups.VerifyNow::new)).isEqualTo(new Backups.Verified(2, List.of()));
         assertThatThrownBy(() -> b().<Inventory>ask(r -> new Backups.Show("a", 7, r)))
                 .isInstanceOf(ExecutionException.class)
@@ -129,18 +121,17 @@ class BackupsTest {
         await().atMost(SOON).until(() -> newestAtB() == 1);
         a().has(inventory(2));
         await().atMost(SOON).until(() -> newestAtB() == 2);
-        TestProbe<Backups.NewestGood> checks = b().kit().createTestProbe();
-        b().backups.tell(new Backups.Watch(checks.ref()));
-        BackupRef ref = checks.receiveMessage(SOON).newest().orElseThrow().ref();
+        BackupRef ref = b().<Backups.Found>ask(r -> new Backups.NewestFor("a", "media", r))
+                .ref()
+                .orElseThrow();
 
         Path file = dir.resolve("b/backups/a/" + ref.epoch() + "-" + ref.sequence() + ".json");
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 4;
         Files.write(file, bytes);
 
-        assertThat(checks.receiveMessage(SOON).newest().orElseThrow().ref().sequence())
-                .isEqualTo(1);
-        assertThat(checks.receiveMessage(SOON).newest().orElseThrow().ref()).isEqualTo(ref);
+        await().atMost(SOON).until(() -> Files.exists(file.resolveSibling(ref.epoch() + "-2.why")));
+        await().atMost(SOON).until(() -> Files.exists(file) && newestAtB() == 2);
         assertThat(b().<Inventory>ask(r -> new Backups.Show("a", 2, r))).isEqualTo(inventory(2));
         // The damaged backup and the file that explains the damage are kept. They must not hide the valid copy after a
         // restart.

@@ -29,8 +29,7 @@ class FullDiskTest {
             throws IOException, GeneralSecurityException, Exception {
         try (SmallDisk disk = SmallDisk.in(dir, "size=256k")) {
             TestPki pki = new TestPki(dir.resolve("keys"), "authority");
-            BackupVault vault =
-                    new BackupVault(Samples.settings("a", disk.path(), pki.of("a")), Clock.systemUTC(), newest -> {});
+            BackupVault vault = new BackupVault(Samples.settings("a", disk.path(), pki.of("a")), Clock.systemUTC());
             Inventory fits = Samples.inventory("a", 1, Map.of());
             Inventory tooLarge = Samples.inventory("a", 1, Map.of("blob", Samples.text(1, 300_000)));
             BackupRef good =

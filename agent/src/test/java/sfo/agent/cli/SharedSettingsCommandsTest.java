@@ -110,10 +110,10 @@ class SharedSettingsCommandsTest {
         SharedSettings.Alerts hook =
                 new SharedSettings.Alerts(List.of("https://chat.test/"), Optional.empty(), Optional.empty());
         SharedSettings onA = SharedSettings.NONE.with(
-                hook, new SharedSettings.Dashboard(true, 1, "", "r", ""), FakeOperations.NOW, "a");
+                hook, new SharedSettings.Dashboard(true, 1, "", "r", "", ""), FakeOperations.NOW, "a");
         SharedSettings onB = SharedSettings.NONE.with(
                 SharedSettings.Alerts.NONE,
-                new SharedSettings.Dashboard(true, 2, "", "r", ""),
+                new SharedSettings.Dashboard(true, 2, "", "r", "", ""),
                 FakeOperations.NOW,
                 "b");
         SharedSettings merged = onA.merge(onB);

@@ -33,8 +33,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         STOP_AGENT,
         /** Stops the agent as a system shutdown does, and then cuts the power. */
         SHUT_DOWN,
-        /** Makes the appliance run an older release that does not support orderly stops. */
-        OLDER_AGENT,
+        /** Stands in for an action that no longer exists, so that recorded seeds keep their schedules. */
+        NOTHING,
         START_AGENT,
         FREEZE,
         THAW,
@@ -135,6 +135,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.RESUME,
             Kind.RESOLVE);
 
+    private static final List<Kind> INTERRUPTIONS = List.of(
+            Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT, Kind.ISOLATE);
+
     /** The kinds to draw from, each repeated according to its weight. */
     private static final List<Kind> WEIGHTED_KINDS = weightedKinds();
 
@@ -188,8 +191,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 }
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /** Adds changes of the voters and the lease. */
@@ -199,8 +201,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         for (int i = random.nextInt(4); i >= 0; i--) {
             all.add(new Action(random.nextInt((int) end + 1), Kind.CHANGE_TERMS, 0, 1, random.nextInt(100)));
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /**
@@ -236,6 +237,10 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 schedule);
     }
 
+    static List<Action> inOrder(List<Action> actions) {
+        return actions.stream().sorted(Comparator.comparingLong(Action::at)).toList();
+    }
+
     private static List<Action> after(List<Action> first, List<Action> schedule) {
         return Stream.concat(first.stream(), schedule.stream().map(a -> a.at(a.at() + 45_000)))
                 .sorted(Comparator.comparingLong(Action::at))
@@ -261,8 +266,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 all.add(new Action(cut + 15_000 + random.nextInt(10_000), Kind.HEAL, off, 0, 0));
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /** Repeats many of the commands, at once or a little later, and runs some out of order. */
@@ -280,8 +284,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 default -> all.add(one.at(again));
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     Action at(long when) {
@@ -305,8 +308,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 }
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /** Adds disk faults. */
@@ -324,8 +326,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind kind = faults.get(random.nextInt(faults.size()));
             all.add(new Action(random.nextInt(end), kind, random.nextInt(nodes), 0, random.nextInt(100)));
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /** Adds crashes at the moment an address opens, mostly during a failover. */
@@ -343,14 +344,11 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 all.add(new Action(at + 9_000 + random.nextInt(20_000), Kind.POWER_ON, other, node, 0));
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /** Adds planned operations before and throughout the schedule. A fault strikes half of the moves. */
     static List<Action> withMoves(Random random, List<Action> schedule, int members) {
-        List<Kind> faults = List.of(
-                Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT, Kind.ISOLATE);
         List<Kind> planned = List.of(
                 Kind.MOVE,
                 Kind.MOVE,
@@ -369,7 +367,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             int to = random.nextInt(members);
             all.add(new Action(at, kind, random.nextInt(members), to, 0));
             if (kind == Kind.MOVE && random.nextBoolean()) {
-                Kind fault = faults.get(random.nextInt(faults.size()));
+                Kind fault = INTERRUPTIONS.get(random.nextInt(INTERRUPTIONS.size()));
                 int victim = random.nextBoolean() ? to : random.nextInt(members);
                 int other = (victim + 1 + random.nextInt(members - 1)) % members;
                 long strikes = at + random.nextInt(3_000);
@@ -379,23 +377,20 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                 all.add(new Action(strikes + 200 + random.nextInt(8_000), over, victim, other, 0)));
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /**
      * Adds changes of the failover interface. A fault interrupts two thirds of the changes, and a failover may follow.
      */
     static List<Action> withInterfaceChanges(Random random, List<Action> schedule, int members) {
-        List<Kind> faults = List.of(
-                Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT, Kind.ISOLATE);
         List<Action> all = new ArrayList<>(schedule);
         int end = (int) schedule.get(schedule.size() - 1).at() + 1;
         for (int i = random.nextInt(4); i >= 0; i--) {
             long at = random.nextInt(random.nextBoolean() ? end : Math.min(end, 20_000));
             all.add(new Action(at, Kind.CHANGE_INTERFACE, 0, 1, random.nextInt(100)));
             if (random.nextInt(3) > 0) {
-                Kind fault = faults.get(random.nextInt(faults.size()));
+                Kind fault = INTERRUPTIONS.get(random.nextInt(INTERRUPTIONS.size()));
                 int victim = random.nextBoolean() ? 0 : random.nextInt(members);
                 int other = (victim + 1 + random.nextInt(members - 1)) % members;
                 long strikes = at + random.nextInt(1_200);
@@ -408,8 +403,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                 all.add(new Action(strikes + 200 + random.nextInt(12_000), over, victim, other, 0)));
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /** Grows the volumes just before one of the other events. */
@@ -417,8 +411,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         List<Action> all = new ArrayList<>(schedule);
         long at = schedule.get(random.nextInt(schedule.size())).at() - random.nextInt(300);
         all.add(new Action(Math.max(0, at), Kind.GROW, 0, 1, 0));
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /**
@@ -446,8 +439,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 all.add(new Action(dies + 6_000 + random.nextInt(10_000), Kind.POWER_ON, victim, other, 0));
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /**
@@ -486,8 +478,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 all.add(new Action(at + random.nextInt(30_000), Kind.POWER_ON, victim, 0, 0));
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /** Adds health faults, both shortly before other events and in quiet periods. */
@@ -498,8 +489,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             long at = Math.max(0, next - random.nextInt(random.nextBoolean() ? 4_000 : 40_000));
             all.add(new Action(at, Kind.AILMENT, random.nextInt(members), 0, random.nextInt(400)));
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /**
@@ -536,8 +526,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 }
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return inOrder(all);
     }
 
     /**

@@ -416,7 +416,7 @@ final class Backups {
         Optional<BackupRef> before = newestIntact(header.appliance());
         files.put(header.ref(), backup);
         putGood(loaded);
-        for (BackupRef gone : BackupRules.expired(kept(header.appliance()), Set.of(), KEEP)) {
+        for (BackupRef gone : BackupRules.expired(kept(header.appliance()), KEEP)) {
             files.remove(gone);
             quarantined.remove(gone);
             of(gone.appliance()).remove(gone);

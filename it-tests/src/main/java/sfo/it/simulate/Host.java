@@ -307,10 +307,7 @@ final class Host {
 
     /** I3: intent, pre-image and inverse are on disk before a step acts. */
     private void checkIntent(String id, Step step, boolean inverse) {
-        SagaState stored = SagaState.EMPTY;
-        for (SagaEvent event : participant.sagaLog(id)) {
-            stored = stored.apply(event);
-        }
+        SagaState stored = Saga.replay(participant.sagaLog(id));
         SagaState.Mark mark = stored.opened().isEmpty() ? SagaState.Mark.WAITING : stored.mark(step);
         boolean intended = !inverse || mark != SagaState.Mark.INTENDED;
         // Accept any step state after WAITING, because a command may finish after later events have been stored.
@@ -322,10 +319,7 @@ final class Host {
 
     /** Checks I3 for a change to a served group. */
     private void checkAdjusting(String id, Step step) {
-        SagaState stored = SagaState.EMPTY;
-        for (SagaEvent event : participant.sagaLog(id)) {
-            stored = stored.apply(event);
-        }
+        SagaState stored = Saga.replay(participant.sagaLog(id));
         // A leftover command may finish after the end of the change is stored.
         if (stored.adjusting().isEmpty()
                 && participant.sagaLog(id).stream().noneMatch(SagaEvent.AdjustEnded.class::isInstance)) {

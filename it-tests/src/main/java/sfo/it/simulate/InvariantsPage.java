@@ -76,7 +76,7 @@ final class InvariantsPage {
                 commands follow: each must do what its dry run predicts, and keep the service. Finally the other appliances return.
                 An override excuses nothing here, unless another appliance had taken the group over.
 
-                Seeds from 9,000,000,000 on add orderly stops of agents and systems to those ranges, with faults and older voters.
+                Seeds from 9,000,000,000 on add orderly stops of agents and systems to those ranges, with faults during them.
 
                 Seeds from 10,000,000,000 on add the progress index to the schedules with dead and hung disks. Half of them restore one
                 appliance's machine, disk or data directory from a backup, or reinstall it, beside one or two other faults. The

@@ -106,18 +106,10 @@ enum Mutation {
         }
     }),
     /** Takes over without claiming the group. */
-    SKIP_THE_CLAIM(new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Decision d = super.member(me, state, memory, now, input);
-            List<GroupEvent> events = d.events().stream()
-                    .map(e -> e instanceof GroupEvent.ClaimKnown c && c.why().startsWith("failover from")
-                            ? new GroupEvent.ClaimKnown(e.ordinal(), state.claim(), "skipped", now.wall())
-                            : e)
-                    .toList();
-            return new Decision(d.memory(), events, d.effects());
-        }
-    }),
+    SKIP_THE_CLAIM(Defects.storing(
+            (state, e) -> e instanceof GroupEvent.ClaimKnown c && c.why().startsWith("failover from")
+                    ? new GroupEvent.ClaimKnown(e.ordinal(), state.claim(), "skipped", c.at())
+                    : e)),
     /** Treats an unreachable appliance as dead. */
     TRUST_UNREACHABLE(new Rules() {
         @Override
@@ -229,7 +221,7 @@ enum Mutation {
             Input blind = input instanceof Input.Mirrors m ? new Input.Mirrors(replicating(m.states())) : input;
             if (input instanceof Input.Received h && h.message() instanceof Beat b) {
                 List<MirrorState> same = b.serving() ? b.mirrors() : replicating(b.mirrors());
-                blind = new Input.Received(copyBeat(b, same, b.heard()));
+                blind = new Input.Received(Defects.copy(b, same, b.heard(), b.replicas()));
             }
             return super.member(me, state, memory, now, blind);
         }
@@ -240,53 +232,13 @@ enum Mutation {
         }
     }),
     /** Keeps the claim after a failover is rolled back. */
-    LET_A_ROLLED_BACK_CLAIM_STAND(new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Decision d = super.member(me, state, memory, now, input);
-            List<GroupEvent> events = new ArrayList<>();
-            for (GroupEvent event : d.events()) {
-                boolean back =
-                        event instanceof GroupEvent.ClaimKnown c && c.why().startsWith("rollback");
-                events.add(
-                        back ? new GroupEvent.ClaimKnown(event.ordinal(), state.claim(), "stands", now.wall()) : event);
-            }
-            return new Decision(d.memory(), events, d.effects());
-        }
-    }),
+    LET_A_ROLLED_BACK_CLAIM_STAND(Defects.storing(
+            (state, e) -> e instanceof GroupEvent.ClaimKnown c && c.why().startsWith("rollback")
+                    ? new GroupEvent.ClaimKnown(c.ordinal(), state.claim(), "stands", c.at())
+                    : e)),
     /** Assumes that no client wrote if a failover crashed while it was bringing up the address. */
-    FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN(new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            return super.member(
-                    me,
-                    state,
-                    memory,
-                    now,
-                    input instanceof Input.SagaEnded e ? new Input.SagaEnded(e.saga(), neverOpen(e.state())) : input);
-        }
-
-        private SagaState neverOpen(SagaState s) {
-            return new SagaState(
-                    s.ordinal(),
-                    s.opened(),
-                    s.before(),
-                    s.marks(),
-                    s.notes(),
-                    s.millis(),
-                    s.attempts(),
-                    s.back(),
-                    false,
-                    s.why(),
-                    s.undo(),
-                    s.permitted(),
-                    s.handOver(),
-                    s.adjusting(),
-                    s.ended(),
-                    List.of(),
-                    s.history());
-        }
-    }),
+    FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN(Defects.seeing(
+            input -> input instanceof Input.SagaEnded e ? new Input.SagaEnded(e.saga(), neverOpen(e.state())) : input)),
     /** Breaks a tie between claims of the same generation by their sort order. */
     RESOLVE_A_TIE(new Rules() {
         @Override
@@ -327,22 +279,12 @@ enum Mutation {
         }
     }),
     /** Acknowledges whatever claim is proposed, however low. */
-    SKIP_THE_GENERATION_CHECK(new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Decision d = super.member(me, state, memory, now, input);
-            List<MemberEffect> effects = d.effects().stream()
-                    .map(effect -> effect instanceof MemberEffect.Send s
-                                    && s.message() instanceof GroupMessage.Acknowledge a
-                            ? new MemberEffect.Send(
-                                    s.to(),
-                                    new GroupMessage.Acknowledge(
-                                            a.from(), a.group(), a.proposed(), a.proposed(), Optional.empty(), ""))
-                            : effect)
-                    .toList();
-            return new Decision(d.memory(), d.events(), effects);
-        }
-    }),
+    SKIP_THE_GENERATION_CHECK(Defects.emitting(effect -> effect instanceof MemberEffect.Send s
+                    && s.message() instanceof GroupMessage.Acknowledge a
+            ? new MemberEffect.Send(
+                    s.to(),
+                    new GroupMessage.Acknowledge(a.from(), a.group(), a.proposed(), a.proposed(), Optional.empty(), ""))
+            : effect)),
     /** Renews its lease without confirmation from the voters. */
     RENEW_THE_LEASE_UNCONFIRMED(new Rules() {
         @Override
@@ -377,7 +319,7 @@ enum Mutation {
             if (input instanceof Input.Received h && h.message() instanceof Beat b) {
                 Map<String, String> ofThis = new HashMap<>(b.heard());
                 ofThis.keySet().retainAll(List.of(me.self()));
-                alone = new Input.Received(copyBeat(b, b.mirrors(), ofThis));
+                alone = new Input.Received(Defects.copy(b, b.mirrors(), ofThis, b.replicas()));
             }
             return super.member(me, state, memory, now, alone);
         }
@@ -448,35 +390,14 @@ enum Mutation {
         }
     }),
     /** Votes and confirms claims after losing its journal. */
-    LET_AN_AMNESIAC_VOTE(new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Decision d = super.member(me, state, memory, now, input);
-            List<GroupEvent> events = d.events().stream()
-                    .map(e -> e instanceof GroupEvent.Abstained a
-                            ? new GroupEvent.CaughtUp(a.ordinal(), "as if it had", a.at())
-                            : e)
-                    .toList();
-            return new Decision(d.memory(), events, d.effects());
-        }
-    }),
+    LET_AN_AMNESIAC_VOTE(Defects.storing((_, e) ->
+            e instanceof GroupEvent.Abstained a ? new GroupEvent.CaughtUp(a.ordinal(), "as if it had", a.at()) : e)),
     /** Changes the voters, members or lease without a majority of the former voters. */
-    FORGET_THE_FORMER_TERMS(new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Decision d = super.member(me, state, memory, now, input);
-            List<GroupEvent> events = d.events().stream()
-                    .map(e -> e instanceof GroupEvent.Defined g
-                                    && g.definition().former().isPresent()
-                            ? new GroupEvent.Defined(
-                                    g.ordinal(),
-                                    g.definition().on(g.definition().terms()),
-                                    g.at())
-                            : e)
-                    .toList();
-            return new Decision(d.memory(), events, d.effects());
-        }
-    }),
+    FORGET_THE_FORMER_TERMS(Defects.storing((_, e) ->
+            e instanceof GroupEvent.Defined g && g.definition().former().isPresent()
+                    ? new GroupEvent.Defined(
+                            g.ordinal(), g.definition().on(g.definition().terms()), g.at())
+                    : e)),
     /** Accepts a config backup with a wrong checksum or signature. */
     LET_A_BAD_BACKUP_REPLACE_A_GOOD_ONE(new Rules() {
         @Override
@@ -733,22 +654,14 @@ enum Mutation {
     /** Moves a group although too few voters respond to renew the receiver's lease. */
     MOVE_WITHOUT_A_MAJORITY(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.handingOverWithoutAMajority()),
     /** Reports a change as done, without a warning, although a member has not stored it. */
-    PROMISE_AN_UNREPLICATED_CHANGE(World.FIRST_WITH_UNITS_AND_DRILLS, new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Decision d = super.member(me, state, memory, now, input);
-            List<MemberEffect> effects = d.effects().stream()
-                    .map(effect -> effect instanceof MemberEffect.Reply reply
-                                    && ReasonCode.CHANGE_NOT_REPLICATED.isIn(
-                                            reply.answer().reasons())
-                            ? new MemberEffect.Reply(
-                                    reply.requestId(),
-                                    Answer.done(reply.answer().text()))
-                            : effect)
-                    .toList();
-            return new Decision(d.memory(), d.events(), effects);
-        }
-    }),
+    PROMISE_AN_UNREPLICATED_CHANGE(
+            World.FIRST_WITH_UNITS_AND_DRILLS,
+            Defects.emitting(effect -> effect instanceof MemberEffect.Reply reply
+                            && ReasonCode.CHANGE_NOT_REPLICATED.isIn(
+                                    reply.answer().reasons())
+                    ? new MemberEffect.Reply(
+                            reply.requestId(), Answer.done(reply.answer().text()))
+                    : effect)),
 
     /** Cedes a group to a standby that lacks writes. */
     CEDE_WITHOUT_PROOF(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.cedingWithoutProof()),
@@ -793,46 +706,12 @@ enum Mutation {
         return new Rules() {
             @Override
             Plan plan(Plan planned) {
-                List<Step> steps = planned.steps().stream()
-                        .map(s -> new Step(
-                                s.id(),
-                                s.phase(),
-                                s.resource(),
-                                s.after().stream()
-                                        .filter(id -> !chosen.test(s) || !id.startsWith(prefix))
-                                        .toList(),
-                                s.limitMillis(),
-                                s.essential()))
-                        .toList();
-                return new Plan(planned.group(), planned.appliance(), planned.from(), steps);
+                return planned.with(planned.steps().stream()
+                        .map(s -> s.withAfter(s.after().stream()
+                                .filter(id -> !chosen.test(s) || !id.startsWith(prefix))
+                                .toList())));
             }
         };
-    }
-
-    private static Beat copyBeat(Beat b, List<MirrorState> mirrors, Map<String, String> heard) {
-        return new Beat(
-                b.from(),
-                b.group(),
-                b.boot(),
-                b.definitionVersion(),
-                b.claim(),
-                b.serving(),
-                b.standingBy(),
-                mirrors,
-                b.connections(),
-                b.mark(),
-                heard,
-                b.abstains(),
-                b.leased(),
-                b.leavesFor(),
-                b.autoStopped(),
-                b.replicas(),
-                b.health(),
-                List.of(),
-                List.of(),
-                false,
-                Optional.empty(),
-                Optional.empty());
     }
 
     private static GroupState seeing(
@@ -942,5 +821,26 @@ enum Mutation {
                         s.link(),
                         ""))
                 .toList();
+    }
+
+    private static SagaState neverOpen(SagaState s) {
+        return new SagaState(
+                s.ordinal(),
+                s.opened(),
+                s.before(),
+                s.marks(),
+                s.notes(),
+                s.millis(),
+                s.attempts(),
+                s.back(),
+                false,
+                s.why(),
+                s.undo(),
+                s.permitted(),
+                s.handOver(),
+                s.adjusting(),
+                s.ended(),
+                List.of(),
+                s.history());
     }
 }

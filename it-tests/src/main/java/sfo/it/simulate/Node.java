@@ -32,9 +32,6 @@ final class Node {
     /** Whether the appliance stays off until the administrator has repaired it. */
     boolean outOfOrder;
 
-    /** Whether the agent is of an older release, without support for orderly stops. */
-    boolean older;
-
     Stopping stopping = Stopping.NOTHING;
     private final Set<Participant> readyToStop = new HashSet<>();
 
@@ -172,12 +169,9 @@ final class Node {
             world.log(name + " stops in order: " + what);
             stopping = what;
             readyToStop.clear();
-            if (older) {
-                completeStop();
-            } else {
-                later(OrderlyStops.LIMIT, this::completeStop);
-                participants.forEach(participant -> participant.take(new Input.StopRequested()));
-            }
+
+            later(OrderlyStops.LIMIT, this::completeStop);
+            participants.forEach(participant -> participant.take(new Input.StopRequested()));
         }
     }
 

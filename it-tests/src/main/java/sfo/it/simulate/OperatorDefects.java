@@ -1,6 +1,5 @@
 package sfo.it.simulate;
 
-import java.util.List;
 import java.util.Optional;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.LeaseRules;
@@ -20,19 +19,10 @@ final class OperatorDefects {
     private OperatorDefects() {}
 
     static Rules keepingTheLeaseAfterAnOverride() {
-        return new Rules() {
-            @Override
-            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-                Decision decided = super.member(me, state, memory, now, input);
-                List<GroupEvent> events = decided.events().stream()
-                        .map(event -> event instanceof GroupEvent.Leased leased
-                                        && leased.claim().isNone()
-                                ? new GroupEvent.Leased(leased.ordinal(), state.claim(), leased.at())
-                                : event)
-                        .toList();
-                return new Decision(decided.memory(), events, decided.effects());
-            }
-        };
+        return Defects.storing((state, event) ->
+                event instanceof GroupEvent.Leased leased && leased.claim().isNone()
+                        ? new GroupEvent.Leased(leased.ordinal(), state.claim(), leased.at())
+                        : event);
     }
 
     static Rules checkingWithoutTheVoters() {

@@ -1,7 +1,6 @@
 package sfo.it.simulate;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import sfo.it.simulate.Action.Kind;
@@ -24,7 +23,7 @@ final class OrderlyStops {
         schedule.forEach(action -> all.add(action.at(action.at() + PRELUDE)));
         long end = all.get(all.size() - 1).at();
         if (random.nextInt(4) == 0) {
-            all.add(new Action(0, Kind.OLDER_AGENT, random.nextInt(nodes), 0, 0));
+            all.add(new Action(0, Kind.NOTHING, random.nextInt(nodes), 0, 0));
         }
         for (long at = 5_000; at < end; at += random.nextInt(random.nextBoolean() ? 8_000 : 120_000)) {
             boolean reboot = random.nextInt(3) == 0;
@@ -40,8 +39,7 @@ final class OrderlyStops {
                 }
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return Action.inOrder(all);
     }
 
     private static void addFault(List<Action> all, Random random, long at, int victim, int nodes) {

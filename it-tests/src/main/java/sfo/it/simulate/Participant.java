@@ -801,12 +801,8 @@ final class Participant {
     private void send(String to, GroupMessage sent) {
         group.votes.onSent(sent);
         Participant other = group.on(to);
-        GroupMessage message = sent instanceof Beat beat && (world.isBeforeUpgrade() || other.node.older)
-                ? VoteDefects.copy(
-                        beat,
-                        beat.mirrors(),
-                        beat.replicas().filter(any -> !world.isBeforeUpgrade()),
-                        beat.progress().filter(any -> !other.node.older))
+        GroupMessage message = sent instanceof Beat beat && world.omitsVote()
+                ? Defects.copy(beat, beat.mirrors(), beat.heard(), Optional.empty())
                 : sent;
         world.deliver(node, other.node, () -> other.take(new Input.Received(message)));
     }

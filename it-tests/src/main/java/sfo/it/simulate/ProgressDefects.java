@@ -3,13 +3,7 @@ package sfo.it.simulate;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
-import sfo.agent.rules.group.GroupState;
-import sfo.agent.rules.member.Decision;
-import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.core.Input;
-import sfo.agent.rules.member.core.Member;
-import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.member.replication.ReplicationMachine;
 import sfo.agent.rules.member.replication.ReplicationMemory;
@@ -22,12 +16,12 @@ final class ProgressDefects {
     private ProgressDefects() {}
 
     static Rules recordingNoProgress() {
-        return changing(ProgressDefects::withoutProgress);
+        return Defects.seeing(ProgressDefects::withoutProgress);
     }
 
     /** An owner takes its missing copy for a new volume, and no progress contradicts it. */
     static Rules overlookingAMissingCopy() {
-        return changing(input -> input instanceof Input.Mirrors mirrors
+        return Defects.seeing(input -> input instanceof Input.Mirrors mirrors
                 ? new Input.Mirrors(
                         mirrors.states().stream().map(ProgressDefects::recorded).toList())
                 : withoutProgress(input));
@@ -72,14 +66,5 @@ final class ProgressDefects {
                         "",
                         "")
                 : state;
-    }
-
-    private static Rules changing(UnaryOperator<Input> change) {
-        return new Rules() {
-            @Override
-            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-                return super.member(me, state, memory, now, change.apply(input));
-            }
-        };
     }
 }

@@ -80,13 +80,8 @@ final class Replication {
         });
     }
 
-    private void send(String to, MirrorMessage sent) {
+    private void send(String to, MirrorMessage message) {
         Participant other = participant.group.on(to);
-        // An older agent knows neither the progress in a heartbeat nor the branch point that is compared with it.
-        MirrorMessage message = sent instanceof MirrorMessage.OpenTarget open && other.node.older
-                ? new MirrorMessage.OpenTarget(
-                        open.from(), open.group(), open.volume(), open.claim(), open.acceptLoss(), Optional.empty())
-                : sent;
         world.deliver(participant.node, other.node, () -> other.replication.take(new MirrorInput.Received(message)));
     }
 

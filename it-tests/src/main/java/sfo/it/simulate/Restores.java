@@ -73,8 +73,7 @@ final class Restores {
                 all.add(new Action(restore + 2 + random.nextInt(20_000), Action.Kind.POWER_ON, other, 0, 0));
             }
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return Action.inOrder(all);
     }
 
     void onStamp(int index, boolean mirrored) {
@@ -201,10 +200,6 @@ final class Restores {
         group.participants()
                 .filter(member -> member != holder && definition.isSpare(member.name))
                 .forEach(spare -> givenUp.put(spare, Set.copyOf(spare.copy.data)));
-    }
-
-    boolean hasRestored() {
-        return restored;
     }
 
     /** The next resync compares both copies of the pair in full. */

@@ -45,12 +45,12 @@ final class Saga {
         this.participant = participant;
         this.id = id;
         this.log = log;
-        this.state = replay();
+        this.state = replay(log);
         inbox.add(journalRead(false));
         participant.node.later(1 + participant.world.randomInt(20), this::pump);
     }
 
-    private SagaState replay() {
+    static SagaState replay(List<SagaEvent> log) {
         SagaState stored = SagaState.EMPTY;
         for (SagaEvent event : log) {
             stored = stored.apply(event);
@@ -74,7 +74,7 @@ final class Saga {
             log.addAll(events);
         }
         unstored = List.of();
-        state = replay();
+        state = replay(log);
         participant.node.later(200 + participant.world.randomInt(2_000), () -> {
             storing = false;
             inbox.addFirst(journalRead(true));

@@ -1,7 +1,6 @@
 package sfo.it.simulate;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,8 +56,7 @@ final class SimulatedShare {
                     0,
                     random.nextInt(96)));
         }
-        all.sort(Comparator.comparingLong(Action::at));
-        return List.copyOf(all);
+        return Action.inOrder(all);
     }
 
     void inject(Participant member, int number) {

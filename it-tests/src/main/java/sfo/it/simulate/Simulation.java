@@ -103,13 +103,13 @@ final class Simulation {
                 withShareFaults(seed, actions.subList(0, played)));
     }
 
-    /** Fits a schedule to a pair with a tie-breaker, which no older agent can join. */
+    /** Fits a schedule to a pair with a tie-breaker. */
     private static List<Action> withShareFaults(long seed, List<Action> actions) {
         return seed < World.FIRST_WITH_TIEBREAKER
                 ? actions
                 : SimulatedShare.added(new Random(new SplittableRandom(seed).nextLong()), actions).stream()
                         .filter(action ->
-                                action.node() < 3 && action.other() < 3 && action.kind() != Action.Kind.OLDER_AGENT)
+                                action.node() < 3 && action.other() < 3 && action.kind() != Action.Kind.NOTHING)
                         .toList();
     }
 
@@ -253,10 +253,6 @@ final class Simulation {
 
     /** Creates the groups, schedules the actions, and returns the delay of the last one. */
     private static long play(World world, List<Action> actions) {
-        // An older agent has never known what later releases report, so that action takes effect before the first boot.
-        actions.stream()
-                .filter(action -> action.kind() == Action.Kind.OLDER_AGENT)
-                .forEach(action -> perform(world, action));
         world.nodes.forEach(Node::powerOn);
         for (Group group : world.groups) {
             group.mirror.tick();
@@ -315,7 +311,7 @@ final class Simulation {
             case KILL_AGENT -> node.killAgent();
             case STOP_AGENT -> node.stop(Stopping.AGENT);
             case SHUT_DOWN -> node.stop(Stopping.SYSTEM);
-            case OLDER_AGENT -> node.older = true;
+            case NOTHING -> {}
             case START_AGENT -> node.startAgent();
             case FREEZE -> node.freeze();
             case THAW -> node.thaw();

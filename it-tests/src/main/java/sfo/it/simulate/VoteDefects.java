@@ -14,7 +14,6 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
-import sfo.protocol.model.ProgressReport;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
@@ -75,8 +74,11 @@ final class VoteDefects {
                 } else if (input instanceof Input.Received in
                         && in.message() instanceof Beat beat
                         && beat.standingBy()) {
-                    seen = new Input.Received(
-                            copy(beat, replicating(beat.mirrors(), Sync.LOST, Role.SECONDARY), beat.replicas()));
+                    seen = new Input.Received(Defects.copy(
+                            beat,
+                            replicating(beat.mirrors(), Sync.LOST, Role.SECONDARY),
+                            beat.heard(),
+                            beat.replicas()));
                 }
                 return super.member(me, state, memory, now, seen);
             }
@@ -123,54 +125,18 @@ final class VoteDefects {
                                 .filter(record -> record.isNewerThan(state.replicas()))
                                 .isPresent();
                 return passedOn && message instanceof Beat beat
-                        ? copy(beat, beat.mirrors(), Optional.of(state.replicas()))
+                        ? Defects.copy(beat, beat.mirrors(), beat.heard(), Optional.of(state.replicas()))
                         : message;
             }
         };
     }
 
     static Rules ignoringWhatWasProposed() {
-        return new Rules() {
-            @Override
-            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-                Input seen = input instanceof Input.Received in && in.message() instanceof GroupMessage.Acknowledge a
+        return Defects.seeing(
+                input -> input instanceof Input.Received in && in.message() instanceof GroupMessage.Acknowledge a
                         ? new Input.Received(new GroupMessage.Acknowledge(
                                 a.from(), a.group(), a.highest(), a.highest(), a.replicas(), ""))
-                        : input;
-                return super.member(me, state, memory, now, seen);
-            }
-        };
-    }
-
-    static Beat copy(Beat b, List<MirrorState> mirrors, Optional<ReplicaRecord> replicas) {
-        return copy(b, mirrors, replicas, b.progress());
-    }
-
-    static Beat copy(
-            Beat b, List<MirrorState> mirrors, Optional<ReplicaRecord> replicas, Optional<ProgressReport> progress) {
-        return new Beat(
-                b.from(),
-                b.group(),
-                b.boot(),
-                b.definitionVersion(),
-                b.claim(),
-                b.serving(),
-                b.standingBy(),
-                mirrors,
-                b.connections(),
-                b.mark(),
-                b.heard(),
-                b.abstains(),
-                b.leased(),
-                b.leavesFor(),
-                b.autoStopped(),
-                replicas,
-                b.health(),
-                List.of(),
-                List.of(),
-                false,
-                progress,
-                Optional.empty());
+                        : input);
     }
 
     /** Hides used tokens, and the errors of attempts to create one. */

@@ -112,14 +112,14 @@ final class World {
      * The time until which heartbeats omit the replica vote, so that the timing rule applies instead (ADR 0011).
      * Nonzero in a fifth of the automatic schedules.
      */
-    private final long upgradeAt;
+    private final long voteFrom;
 
     private long now;
     private long order;
     long steps;
     /** Whether the faults have ended and an {@link Administrator} is at work. Random delays and losses then stop. */
     boolean attended;
-    /** Whether the probes advance the volume's progress. Other schedules behave like a group of older agents. */
+    /** Whether the probes advance the volume's progress.  */
     boolean progress;
 
     int automaticFailovers;
@@ -151,8 +151,8 @@ final class World {
         this.spares = seed >= FIRST_WITH_SPARES;
         this.automatic = isAutomatic(seed);
         this.fences = automatic && seed % 3 != 0;
-        this.upgradeAt = automatic && seed % 500 >= WITH_TIMING_RULE ? (seed % 7 < 2 ? 40_000 : Long.MAX_VALUE) : 0;
-        this.drbd = healthFaults && seed / 6 % 2 == 1 && seed % 3 != 1 && (witness || automatic) && upgradeAt == 0;
+        this.voteFrom = automatic && seed % 500 >= WITH_TIMING_RULE ? (seed % 7 < 2 ? 40_000 : Long.MAX_VALUE) : 0;
+        this.drbd = healthFaults && seed / 6 % 2 == 1 && seed % 3 != 1 && (witness || automatic) && voteFrom == 0;
         this.backups = hasBackups(seed);
         this.groups = Group.all(this, seed, members);
         for (int i = 0; i < appliances(seed, members); i++) {
@@ -269,8 +269,8 @@ final class World {
         return nodes.get(name.charAt(0) - 'a');
     }
 
-    boolean isBeforeUpgrade() {
-        return now < upgradeAt;
+    boolean omitsVote() {
+        return now < voteFrom;
     }
 
     // --- time

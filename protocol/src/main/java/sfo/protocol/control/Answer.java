@@ -3,6 +3,9 @@ package sfo.protocol.control;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Problem;
@@ -55,6 +58,15 @@ public record Answer(
     public Answer besides(List<Reason> more) {
         return new Answer(
                 exit, text, Stream.concat(reasons.stream(), more.stream()).toList(), body, problem);
+    }
+
+    public Answer withText(String other) {
+        return new Answer(exit, other, reasons, body, problem);
+    }
+
+    /** Continues with {@code next} if the command has succeeded so far. */
+    public CompletionStage<Answer> ifDone(Supplier<CompletionStage<Answer>> next) {
+        return exit == ExitCode.DONE ? next.get() : CompletableFuture.completedFuture(this);
     }
 
     public Answer with(Object shown) {

@@ -34,7 +34,7 @@ public record SnapshotView(
 
     public static final String OTHER = "other";
 
-    /** The constructor of version 0.3.0, kept for compatibility. */
+    /** A view without the details that {@link #withDetails} adds. */
     public SnapshotView(
             String group,
             String volume,

@@ -93,6 +93,10 @@ public final class Views {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean moved) {
         /** Returns a copy with the result of this appliance's last drill. */
         public GroupView withDrill(Optional<Drill> last) {
+            return with(backups, last);
+        }
+
+        private GroupView with(List<BackupView> kept, Optional<Drill> last) {
             return new GroupView(
                     definition,
                     state,
@@ -100,7 +104,7 @@ public final class Views {
                     servedHere,
                     waiting,
                     mirrors,
-                    backups,
+                    kept,
                     reasons,
                     operation,
                     last,
@@ -120,19 +124,7 @@ public final class Views {
                             List.of(b.appliance(), b.keptBy()),
                             b,
                             (x, y) -> y.made().isAfter(x.made()) ? y : x));
-            return new GroupView(
-                    definition,
-                    state,
-                    claim,
-                    servedHere,
-                    waiting,
-                    mirrors,
-                    List.copyOf(newest.values()),
-                    reasons,
-                    operation,
-                    drill,
-                    health,
-                    moved);
+            return with(List.copyOf(newest.values()), drill);
         }
     }
 
@@ -325,11 +317,11 @@ public final class Views {
      * An appliance's NICs, plugins and storage, against which a group's definition is validated.
      *
      * @param witness whether its agent only votes
-     * @param peers the appliances that its settings name; empty from older agents
-     * @param storage its storage, if requested; empty from older agents
+     * @param peers the appliances that its settings name
+     * @param storage its storage, if requested
      * @param features the names of the {@link Feature}s that its agent supports
      * @param findings its problems with the group that the request named
-     * @param imageSpace its space for that group's snapshot images, if storage was requested; empty from older agents
+     * @param imageSpace its space for that group's snapshot images, if storage was requested
      */
     public record SurveyView(
             String appliance,
@@ -359,6 +351,13 @@ public final class Views {
                 List<StorageView> storage,
                 List<String> features) {
             this(appliance, nics, plugins, witness, peers, storage, features, List.of(), List.of());
+        }
+
+        /** The appliance's survey; empty if it did not answer. */
+        public static Optional<SurveyView> of(String appliance, List<SurveyView> surveys) {
+            return surveys.stream()
+                    .filter(survey -> survey.appliance.equals(appliance))
+                    .findFirst();
         }
 
         public boolean supports(Feature feature) {

@@ -32,4 +32,8 @@ public record FailoverInterface(
     public FailoverInterface on(Map<String, Nic> others) {
         return new FailoverInterface(slot, addresses, mac, gateways, routes, Map.copyOf(others));
     }
+
+    public FailoverInterface withMac(MacChoice other) {
+        return new FailoverInterface(slot, addresses, other, gateways, routes, nics);
+    }
 }

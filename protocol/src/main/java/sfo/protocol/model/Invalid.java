@@ -9,24 +9,34 @@ public final class Invalid extends IllegalArgumentException {
 
     private final transient List<Reason> reasons;
     private final transient Problem problem;
+    private final String expected;
 
     public Invalid(String what, Object value, String expected) {
         this(what, value, expected, List.of());
     }
 
-    private Invalid(Problem problem, List<Reason> reasons) {
+    private Invalid(Problem problem, String expected, List<Reason> reasons) {
         super(problem.message());
         this.problem = problem;
+        this.expected = expected;
         this.reasons = reasons;
     }
 
     private Invalid(String what, Object value, String expected, List<Reason> reasons) {
-        this(new Problem(what, String.valueOf(value), what + " \"" + value + "\": expected " + expected), reasons);
+        this(
+                new Problem(what, String.valueOf(value), what + " \"" + value + "\": expected " + expected),
+                expected,
+                reasons);
     }
 
     /** Returns the error for an option whose value is missing or must not be shown. */
     public static Invalid option(String option, String message) {
-        return new Invalid(new Problem(option, "", message), List.of());
+        return new Invalid(new Problem(option, "", message), message, List.of());
+    }
+
+    /** What would have been valid, for a message that already names the value. */
+    public String expected() {
+        return expected;
     }
 
     public static Optional<Problem> problem(Throwable error) {

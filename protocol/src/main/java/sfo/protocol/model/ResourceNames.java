@@ -31,6 +31,10 @@ public final class ResourceNames {
         return "service:" + service.name();
     }
 
+    public static String appliance(String name) {
+        return "appliance:" + name;
+    }
+
     public static String unit(String unit) {
         return "unit:" + unit;
     }

@@ -41,12 +41,12 @@ public sealed interface GroupMessage extends PeerMessage {
      *     otherwise empty
      * @param autoStopped why the sender has stopped failing over automatically; empty if it has not
      * @param replicas the record that the sender has stored; empty from an agent that stores none
-     * @param health empty from an older agent, from a witness, and before the first probe
+     * @param health empty from a witness, and before the first probe
      * @param extensions the extended leases that the sender has stored: an entry for the sender is a request, and an
      *     entry for another appliance is the sender's consent
      * @param endedExtensions the extended leases that the sender knows to have ended
      * @param shuttingDown whether the sender is a standby whose system is shutting down
-     * @param progress empty from an older agent, and until the sender knows any progress
+     * @param progress empty until the sender knows any progress
      * @param ticket empty unless the group has a tie-breaker
      */
     record Beat(
@@ -113,11 +113,10 @@ public sealed interface GroupMessage extends PeerMessage {
      * Asks for a vote on the sender's claim. A voter stores the claim before it grants its vote.
      *
      * @param definitionVersion the version of the definition that the sender uses to count votes. A voter with a
-     *     different version refuses the proposal. 0 from older agents
+     *     different version refuses the proposal
      * @param heard the last mark that the sender received from the voter. The voter uses it to detect and refuse a
      *     delayed proposal
-     * @param basis the evidence that the sender's replica is up to date; empty if the sender does not rely on that, or
-     *     is an older agent
+     * @param basis the evidence that the sender's replica is up to date; empty if the sender does not rely on that
      */
     record Propose(
             String from,
@@ -149,7 +148,7 @@ public sealed interface GroupMessage extends PeerMessage {
      *
      * @param highest the voter's highest claim: the proposed one, if it was accepted
      * @param replicas the voter's record, if it has one
-     * @param refusal a human-readable reason for the refusal; empty if the voter accepted, or is an older agent
+     * @param refusal a human-readable reason for the refusal; empty if the voter accepted
      */
     record Acknowledge(
             String from,

@@ -19,7 +19,7 @@ public sealed interface MirrorMessage extends PeerMessage {
      * Asks the receiver to export its replica to the primary.
      *
      * @param acceptLoss whether an operator has agreed to discard writes that only the replica has
-     * @param branch empty from an older agent, and if the sender knows no progress of the volume
+     * @param branch empty if the sender knows no progress of the volume
      */
     record OpenTarget(
             String from,
@@ -59,7 +59,7 @@ public sealed interface MirrorMessage extends PeerMessage {
 
         Volume volume();
 
-        /** The sender's claim. Releases up to 0.3.0 send none. */
+        /** The sender's claim. Without one, only a request that changes nothing is carried out. */
         Optional<Claim> claim();
     }
 
@@ -107,7 +107,7 @@ public sealed interface MirrorMessage extends PeerMessage {
         }
     }
 
-    /** Asks the receiver to keep waiting for {@link ReplicaCreated}. Releases up to 0.2.0 log and drop it. */
+    /** Asks the receiver to keep waiting for {@link ReplicaCreated}.  */
     record ReplicaWorking(String from, String group, String volume) implements MirrorMessage {}
 
     record ReplicaCreated(

@@ -59,15 +59,10 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
             String readToken,
             String operatorToken,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String storageToken) {
-        public static final Dashboard OFF = new Dashboard(false, 7802, "", "", "");
+        public static final Dashboard OFF = new Dashboard(false, 7802, "", "", "", "");
 
         public Dashboard {
             storageToken = Objects.requireNonNullElse(storageToken, "");
-        }
-
-        /** The constructor of version 0.3.0, kept for compatibility. */
-        public Dashboard(boolean remote, int port, String domain, String readToken, String operatorToken) {
-            this(remote, port, domain, readToken, operatorToken, "");
         }
     }
 

@@ -7,6 +7,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.protocol.json.Json;
 
 /**
@@ -16,6 +17,10 @@ import sfo.protocol.json.Json;
  * @param from the appliance that it takes over from; equal to {@code appliance} for a start or resume
  */
 public record Plan(String group, String appliance, String from, List<Step> steps) {
+    public Plan with(Stream<Step> others) {
+        return new Plan(group, appliance, from, others.toList());
+    }
+
     public Optional<Step> step(String id) {
         return steps.stream().filter(s -> s.id().equals(id)).findFirst();
     }

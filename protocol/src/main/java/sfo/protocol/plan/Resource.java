@@ -52,7 +52,9 @@ public sealed interface Resource {
     String title();
 
     /** The title of the step that applies it: {@code Promote volume tank}. */
-    String action();
+    default String action() {
+        return "Start " + title();
+    }
 
     /** The title of the step that reverts it: {@code Demote volume tank}. */
     default String reversal() {
@@ -130,11 +132,6 @@ public sealed interface Resource {
         @Override
         public String title() {
             return "mirror of " + volume.name() + " to " + target.host();
-        }
-
-        @Override
-        public String action() {
-            return "Start " + title();
         }
     }
 
@@ -320,11 +317,6 @@ public sealed interface Resource {
             return count(shares.size(), "SMB share")
                     + domain.map(it -> " in " + it.realm()).orElse("");
         }
-
-        @Override
-        public String action() {
-            return "Start " + title();
-        }
     }
 
     /**
@@ -358,11 +350,6 @@ public sealed interface Resource {
         public String title() {
             return count(shares.size(), "NFS export");
         }
-
-        @Override
-        public String action() {
-            return "Start " + title();
-        }
     }
 
     /**
@@ -395,11 +382,6 @@ public sealed interface Resource {
         @Override
         public String title() {
             return count(targets.size(), "iSCSI target");
-        }
-
-        @Override
-        public String action() {
-            return "Start " + title();
         }
     }
 
@@ -522,11 +504,6 @@ public sealed interface Resource {
         public String title() {
             return count(services.size(), "auto-service");
         }
-
-        @Override
-        public String action() {
-            return "Start " + title();
-        }
     }
 
     /** One of the user's own systemd units runs in the group's network namespace. Reverting stops the unit. */
@@ -534,11 +511,6 @@ public sealed interface Resource {
         @Override
         public String title() {
             return "unit " + unit;
-        }
-
-        @Override
-        public String action() {
-            return "Start " + title();
         }
     }
 

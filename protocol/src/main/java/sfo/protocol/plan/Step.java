@@ -10,5 +10,12 @@ import java.util.List;
  * @param limitMillis the timeout, after which the step fails and its resource's state is unknown until inspected
  * @param essential whether a failure rolls the plan back, instead of only being reported
  */
-public record Step(
-        String id, Phase phase, Resource resource, List<String> after, long limitMillis, boolean essential) {}
+public record Step(String id, Phase phase, Resource resource, List<String> after, long limitMillis, boolean essential) {
+    public Step with(Resource other) {
+        return new Step(id, phase, other, after, limitMillis, essential);
+    }
+
+    public Step withAfter(List<String> others) {
+        return new Step(id, phase, resource, others, limitMillis, essential);
+    }
+}

@@ -36,17 +36,14 @@ final class AlertCommands extends CommandGroup {
         @Override
         protected String render(Object body) {
             Table table = new Table("");
-            for (Object one : (List<?>) body) {
-                Finding finding = (Finding) one;
+            for (Finding finding : Render.all(Finding.class, body)) {
                 String age = "for " + Render.age(finding.since(), session().now());
                 table.row(
                         finding.severity(),
                         finding.summary() + " (" + (finding.clearing() ? "clearing" : age) + ")\n" + finding.detail()
                                 + "\non " + finding.appliance() + ", run: " + finding.command());
             }
-            return ((List<?>) body).isEmpty()
-                    ? ""
-                    : table.text(session().console.width());
+            return ((List<?>) body).isEmpty() ? "" : table.text(width());
         }
     }
 
@@ -57,8 +54,7 @@ final class AlertCommands extends CommandGroup {
     static final class TestAlerts extends Subcommand {
         @Override
         protected Answer run() {
-            List<AlertOperations.Delivery> results =
-                    session().await(operations().alerts().test());
+            List<AlertOperations.Delivery> results = await(operations().alerts().test());
             long failed =
                     results.stream().filter(result -> !result.error().isEmpty()).count();
             if (results.isEmpty()) {
@@ -75,13 +71,12 @@ final class AlertCommands extends CommandGroup {
         @Override
         protected String render(Object body) {
             Table table = new Table("  ");
-            for (Object one : (List<?>) body) {
-                AlertOperations.Delivery result = (AlertOperations.Delivery) one;
+            for (AlertOperations.Delivery result : Render.all(AlertOperations.Delivery.class, body)) {
                 table.row(
                         result.error().isEmpty() ? "ok" : "FAIL",
                         result.channel() + (result.error().isEmpty() ? "" : ": " + result.error()));
             }
-            return table.text(session().console.width());
+            return table.text(width());
         }
     }
 }

@@ -122,7 +122,7 @@ final class AlertSet extends SharedSettingsCommand {
                     kept.webhooks(), kept.mail(), heartbeat != null || off ? url : before.heartbeat());
         };
         SharedSettingsOperations.Result result =
-                session().await(operations().sharedSettings().change(change, UnaryOperator.identity()));
+                await(operations().sharedSettings().change(change, UnaryOperator.identity()));
         return answer(
                 result,
                 off

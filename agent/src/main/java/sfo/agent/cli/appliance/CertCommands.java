@@ -37,7 +37,7 @@ final class CertCommands extends CommandGroup {
                             .row("issuer", certificate.issuer())
                             .row("serial", certificate.serial())
                             .row("expires", certificate.expires() + " (" + remaining(certificate.expires()) + ")")
-                            .text(session().console.width());
+                            .text(width());
         }
 
         private String remaining(Instant expiry) {
@@ -97,18 +97,17 @@ final class CertCommands extends CommandGroup {
         protected Answer run() {
             if (from != null) {
                 Path directory = session().console.folder();
-                return session()
-                        .await(operations()
-                                .certificates()
-                                .install(
-                                        directory.resolve(from),
-                                        Optional.ofNullable(authority).map(directory::resolve),
-                                        operator()));
+                return await(operations()
+                        .certificates()
+                        .install(
+                                directory.resolve(from),
+                                Optional.ofNullable(authority).map(directory::resolve),
+                                operator()));
             }
             if (authority != null) {
                 throw new Session.Usage("--authority requires --from FILE, this appliance's certificate");
             }
-            return session().await(operations().certificates().renew(operator()));
+            return await(operations().certificates().renew(operator()));
         }
     }
 }

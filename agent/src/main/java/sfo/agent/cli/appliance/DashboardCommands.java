@@ -93,8 +93,8 @@ final class DashboardCommands extends CommandGroup {
             String read = Secrets.newToken();
             String operator = Secrets.newToken();
             String storage = Secrets.newToken();
-            SharedSettingsOperations.Result result = session()
-                    .await(operations().sharedSettings().change(UnaryOperator.identity(), old -> {
+            SharedSettingsOperations.Result result =
+                    await(operations().sharedSettings().change(UnaryOperator.identity(), old -> {
                         boolean on = wantsRemote.orElse(old.remote());
                         return new SharedSettings.Dashboard(
                                 on,
@@ -171,7 +171,7 @@ final class DashboardCommands extends CommandGroup {
     static final class Authority extends Subcommand {
         @Override
         protected Answer run() {
-            return session().await(operations().sharedSettings().dashboardAuthority());
+            return await(operations().sharedSettings().dashboardAuthority());
         }
 
         @Override

@@ -27,7 +27,7 @@ final class PluginCommands {
         boolean dryRun;
 
         Answer change(Action action, String verb, Supplier<String> nothingToDo) {
-            Answer preview = session().await(operations().packages().preview(action, plugin));
+            Answer preview = await(operations().packages().preview(action, plugin));
             if (!(preview.body().orElse(null) instanceof Change change)) {
                 return preview;
             }
@@ -42,11 +42,11 @@ final class PluginCommands {
             if (dryRun) {
                 return Answer.done("Dry run. No changes were made.", change);
             }
-            if (!session().confirmed(verb + " these packages on this appliance?", yes)) {
+            if (!confirmed(verb + " these packages on this appliance?")) {
                 return Session.unchanged();
             }
             session().console.onDetach("sfo: detached; apt continues in the agent. See: sfo plugin list");
-            return session().await(operations().packages().apply(change, operator()));
+            return await(operations().packages().apply(change, operator()));
         }
 
         private static String describe(String verb, Change change) {

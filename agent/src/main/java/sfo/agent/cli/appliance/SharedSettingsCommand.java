@@ -31,7 +31,7 @@ abstract class SharedSettingsCommand extends Subcommand {
                 one.problem().isEmpty() ? "ok" : "FAIL",
                 one.appliance(),
                 one.problem().isEmpty() ? one.url() : one.problem()));
-        return table.text(session().console.width());
+        return table.text(width());
     }
 
     static int port(String option, int value) {

@@ -9,6 +9,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.Look;
+import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Tables;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Views;
@@ -61,7 +62,7 @@ final class StatusCommands {
                 } else {
                     draw(page(status));
                 }
-                session().await(new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS));
+                await(new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS));
             }
             return Answer.done("");
         }
@@ -87,10 +88,8 @@ final class StatusCommands {
 
         @Override
         protected String render(Object body) {
-            List<Views.MemberView> members =
-                    ((List<?>) body).stream().map(Views.MemberView.class::cast).toList();
-            return Tables.members(
-                    members, verbose, session().now(), session().console.width());
+            List<Views.MemberView> members = Render.all(Views.MemberView.class, body);
+            return Tables.members(members, verbose, session().now(), width());
         }
     }
 

@@ -70,8 +70,7 @@ final class TokenCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            return session()
-                    .await(operations().tokens().create(validity.duration(), Optional.ofNullable(replace), operator()));
+            return await(operations().tokens().create(validity.duration(), Optional.ofNullable(replace), operator()));
         }
 
         @Override
@@ -88,7 +87,7 @@ final class TokenCommands extends CommandGroup {
     static final class Revoke extends Subcommand {
         @Override
         protected Answer run() {
-            return session().await(operations().tokens().revokeAll(operator()));
+            return await(operations().tokens().revokeAll(operator()));
         }
     }
 }

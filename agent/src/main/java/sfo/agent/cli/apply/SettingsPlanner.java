@@ -88,7 +88,7 @@ record SettingsPlanner(ApplyPlan plan, Section file) {
             plan.draft = GroupSetting.apply(
                     plan.draft, Map.of(setting, wanted), plan.site.now().atZone(ZoneOffset.UTC));
         } catch (Invalid e) {
-            file.problem(key, String.valueOf(e.getMessage()).replaceFirst(".*?: expected ", ""));
+            file.problem(key, e.expected());
         }
         plan.run(new Arguments("group set", plan.name).with(key, wanted));
     }

@@ -40,7 +40,7 @@ public final class BackupCommands extends CommandGroup {
     static final class Now extends Look {
         @Override
         protected Answer run() {
-            return session().await(operations().backups().backupNow());
+            return await(operations().backups().backupNow());
         }
 
         @Override
@@ -59,7 +59,7 @@ public final class BackupCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            Answer answer = session().await(operations().backups().listBackups());
+            Answer answer = await(operations().backups().listBackups());
             return of.isEmpty() || !(answer.body().orElse(null) instanceof List<?> list)
                     ? answer
                     : answer.with(list.stream()
@@ -75,7 +75,7 @@ public final class BackupCommands extends CommandGroup {
 
         final Answer fetch(String number) {
             Names.appliance("appliance", appliance);
-            return session().await(operations().backups().backup(appliance, sequence(number)));
+            return await(operations().backups().backup(appliance, sequence(number)));
         }
     }
 
@@ -180,7 +180,7 @@ public final class BackupCommands extends CommandGroup {
     static final class Verify extends Look {
         @Override
         protected Answer run() {
-            return session().await(operations().backups().verifyBackups());
+            return await(operations().backups().verifyBackups());
         }
 
         @Override

@@ -50,24 +50,17 @@ final class BackupExport extends Subcommand {
     @Override
     protected Answer run() {
         String owner = appliance == null
-                ? session().await(operations().appliance().status()).appliance()
+                ? await(operations().appliance().status()).appliance()
                 : Names.appliance("appliance", appliance);
-        Answer answer = session()
-                .await(operations()
-                        .backups()
-                        .exportBackup(
-                                owner,
-                                number == null
-                                        ? OptionalLong.empty()
-                                        : OptionalLong.of(BackupCommands.sequence(number))));
+        Answer answer = await(operations()
+                .backups()
+                .exportBackup(
+                        owner,
+                        number == null ? OptionalLong.empty() : OptionalLong.of(BackupCommands.sequence(number))));
         if (!(answer.body().orElse(null) instanceof String text)) {
             return answer;
         }
-        if (session()
-                                .await(operations().backups().readBackup(text, false))
-                                .body()
-                                .orElse(null)
-                        instanceof Inventory inventory
+        if (await(operations().backups().readBackup(text, false)).body().orElse(null) instanceof Inventory inventory
                 && inventory.groups().isEmpty()) {
             return Answer.refused(
                     "This backup of " + owner

@@ -12,8 +12,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.group.MembersCommands;
 import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.DefinitionRules;
@@ -37,10 +37,7 @@ import sfo.protocol.model.SavedText;
                     + " and started. Warning: if another appliance still serves the group, the data will diverge."
         },
         footer = {"", "Examples:", "  sfo backup restore g1 a 16 --dry-run", "  sfo backup restore g1 --file a.backup"})
-final class BackupRestore extends Subcommand {
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
-
+final class BackupRestore extends OnGroup {
     @Parameters(
             index = "1",
             arity = "0..1",
@@ -104,13 +101,12 @@ final class BackupRestore extends Subcommand {
 
     private Answer read() {
         if (file != null && appliance == null) {
-            return session().await(operations().backups().readBackup(text(file), trustSigner));
+            return await(operations().backups().readBackup(text(file), trustSigner));
         }
         if (file == null && appliance != null && number != null) {
-            return session()
-                    .await(operations()
-                            .backups()
-                            .backup(Names.appliance("appliance", appliance), BackupCommands.sequence(number)));
+            return await(operations()
+                    .backups()
+                    .backup(Names.appliance("appliance", appliance), BackupCommands.sequence(number)));
         }
         throw new Session.Usage("expected either APPLIANCE and NUMBER, or --file FILE; see: sfo backup list");
     }
@@ -141,19 +137,19 @@ final class BackupRestore extends Subcommand {
         if (!confirmed(render(changes), "Apply these changes to group " + group + "?")) {
             return Session.unchanged();
         }
-        Answer answer = session().await(operations().backups().rollBack(backup, operator()));
+        Answer answer = await(operations().backups().rollBack(backup, operator()));
         return json ? answer.with(changes) : answer;
     }
 
     private Answer rebuild(GroupDefinition backup) {
         Optional<String> self =
-                Optional.of(session().await(operations().appliance().status()).appliance());
+                Optional.of(await(operations().appliance().status()).appliance());
         GroupDefinition here = DefinitionRules.withRebuilt(
                 backup,
                 new Requests.MembersChange(
                         group, self, self, nics.nics(), MembersCommands.backings(backing), Optional.empty()));
         if (!confirmed(
-                Render.summary(here, session().console.width()),
+                Render.summary(here, width()),
                 "If another appliance still serves " + group + ", the data will diverge. Serve it from the disks of "
                         + self.get() + "?")) {
             return Session.unchanged();

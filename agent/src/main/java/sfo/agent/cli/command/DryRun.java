@@ -13,7 +13,7 @@ public final class DryRun {
 
     /** Answers with the plan if the change is valid, the group is served here and its members have what it needs. */
     public static Answer of(Subcommand command, String group, UnaryOperator<GroupDefinition> change, String plan) {
-        Answer checked = command.session().await(command.operations().groups().checkChange(group, change));
+        Answer checked = command.await(command.operations().groups().checkChange(group, change));
         return checked.exit() == ExitCode.DONE
                 ? Answer.done(plan + "\nDry run. No changes were made.").besides(checked.reasons())
                 : checked;

@@ -12,7 +12,7 @@ import sfo.protocol.model.Invalid;
 public abstract class Look extends Subcommand {
     @Override
     protected String render(Object body) {
-        return Render.any(body, session().now(), session().console.width());
+        return Render.any(body, session().now(), width());
     }
 
     @Override
@@ -21,7 +21,7 @@ public abstract class Look extends Subcommand {
     }
 
     protected final Views.StatusView status(@Nullable String group) {
-        Views.StatusView status = session().await(operations().appliance().status());
+        Views.StatusView status = await(operations().appliance().status());
         if (group == null) {
             return status;
         }
@@ -59,10 +59,10 @@ public abstract class Look extends Subcommand {
                         operations().alerts().findings().orElse(List.of()),
                         verbose,
                         session().now())
-                .text(session().console.width());
+                .text(width());
     }
 
     private Optional<List<Views.BackupView>> backups() {
-        return session().await(operations().backups().listPromptly());
+        return await(operations().backups().listPromptly());
     }
 }

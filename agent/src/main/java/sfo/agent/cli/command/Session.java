@@ -11,7 +11,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -160,17 +159,14 @@ public final class Session {
         steps.draw();
     }
 
-    private static <T> T finished(CompletableFuture<T> future) {
+    private static <T> T finished(CompletableFuture<T> future) throws InterruptedException {
         if (!future.isDone()) {
             throw new Console.Gone("the client disconnected");
         }
         try {
-            return future.get(0, TimeUnit.SECONDS);
-        } catch (ExecutionException | TimeoutException e) {
+            return future.get();
+        } catch (ExecutionException e) {
             throw failed(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new Console.Gone("the agent is shutting down");
         }
     }
 

@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -12,6 +14,7 @@ import picocli.CommandLine.Spec;
 import sfo.agent.cli.render.Render;
 import sfo.agent.operations.Operations;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Cidr;
@@ -74,7 +77,7 @@ public abstract class Subcommand implements Callable<Integer> {
         } else {
             String body = answer.body().map(this::render).orElse("");
             session().console.out(body);
-            String end = Render.answer(answer, session().console.width());
+            String end = Render.answer(answer, width());
             if (answer.exit().code() == 0) {
                 session().console.out(end);
             } else {
@@ -96,6 +99,19 @@ public abstract class Subcommand implements Callable<Integer> {
         return session;
     }
 
+    public final <T> T await(CompletionStage<T> stage) {
+        return session().await(stage);
+    }
+
+    /** Asks for confirmation unless {@code -y} was given. */
+    protected final boolean confirmed(String question) {
+        return session().confirmed(question, yes);
+    }
+
+    protected final int width() {
+        return session().console.width();
+    }
+
     public final Operations operations() {
         return session().operations();
     }
@@ -114,12 +130,7 @@ public abstract class Subcommand implements Callable<Integer> {
      * @param group the group's name, or empty if it is unknown
      */
     public final Answer follow(
-            String what,
-            String group,
-            Function<
-                            java.util.function.Consumer<sfo.protocol.control.Progress>,
-                            java.util.concurrent.CompletionStage<Answer>>
-                    operation) {
+            String what, String group, Function<Consumer<Progress>, CompletionStage<Answer>> operation) {
         session()
                 .console
                 .onDetach("sfo: detached; the " + what + " continues in the agent. See: sfo status " + group
@@ -129,12 +140,11 @@ public abstract class Subcommand implements Callable<Integer> {
         String took = Render.millis((System.nanoTime() - begun) / 1_000_000);
         return json || answer.text().isEmpty() || !session().console.showsDuration()
                 ? answer
-                : new Answer(
-                        answer.exit(), answer.text() + " (" + took + " in total)", answer.reasons(), answer.body());
+                : answer.withText(answer.text() + " (" + took + " in total)");
     }
 
     protected final List<Views.GroupView> groups() {
-        return session().await(operations().appliance().status()).groups();
+        return await(operations().appliance().status()).groups();
     }
 
     /** Returns the given group name, or prompts for one. */

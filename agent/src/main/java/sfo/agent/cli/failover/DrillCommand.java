@@ -28,7 +28,7 @@ final class DrillCommand extends Subcommand {
     protected Answer run() {
         String group = group(name);
         if (dryRun) {
-            return session().await(operations().drills().previewDrill(group));
+            return await(operations().drills().previewDrill(group));
         }
         return follow("drill", group, news -> operations().drills().drill(group, operator(), news));
     }
@@ -41,6 +41,6 @@ final class DrillCommand extends Subcommand {
                 .filter(check -> check.outcome() == Drill.Outcome.SKIPPED)
                 .forEach(check -> table.row("-", check.title() + " (skipped)"));
         drill.untested().forEach(what -> table.row("-", what));
-        return "\nNot tested:\n" + table.text(session().console.width()) + "\n";
+        return "\nNot tested:\n" + table.text(width()) + "\n";
     }
 }

@@ -170,17 +170,14 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
         if (override != null
                 && !dryRun
                 && session().console.canAsk()
-                && !session()
-                        .confirmed(
-                                "If the other appliance still serves " + name
-                                        + ", data will be corrupted. Is it powered off, or disconnected from its clients and disks?",
-                                yes)) {
+                && !confirmed("If the other appliance still serves " + name
+                        + ", data will be corrupted. Is it powered off, or disconnected from its clients and disks?")) {
             return Session.unchanged();
         }
         if (fence
                 && !dryRun
                 && session().console.canAsk()
-                && !session().confirmed("The active appliance of " + name + " will be powered off. Continue?", yes)) {
+                && !confirmed("The active appliance of " + name + " will be powered off. Continue?")) {
             return Session.unchanged();
         }
         if (override == null && !fence && !dryRun && !yes && session().console.canAsk() && !confirmsUnfenced(name)) {
@@ -205,11 +202,7 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
     /** Asks if only the operator can know that the active appliance is off. A request without a plan is refused anyway. */
     private boolean confirmsUnfenced(String name) {
         if (definition(name).filter(known -> known.lease().isEmpty()).isEmpty()
-                || !(session()
-                                .await(operations().failovers().plan(name, false))
-                                .body()
-                                .orElse("")
-                        instanceof Views.PlanView view)
+                || !(await(operations().failovers().plan(name, false)).body().orElse("") instanceof Views.PlanView view)
                 || view.fence().isPresent()) {
             return true;
         }

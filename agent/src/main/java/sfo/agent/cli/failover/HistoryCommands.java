@@ -27,16 +27,13 @@ final class HistoryCommands {
 
         @Override
         protected Answer run() {
-            return session()
-                    .await(operations()
-                            .failovers()
-                            .history(Optional.ofNullable(group).map(g -> Names.name("group", g))));
+            return await(
+                    operations().failovers().history(Optional.ofNullable(group).map(g -> Names.name("group", g))));
         }
 
         @Override
         protected String render(Object body) {
-            return OperationTables.history(
-                    (List<?>) body, verbose, session().console.width());
+            return OperationTables.history((List<?>) body, verbose, width());
         }
     }
 
@@ -60,7 +57,7 @@ final class HistoryCommands {
 
         @Override
         protected Answer run() {
-            return session().await(operations().failovers().checkpoint(group(group)));
+            return await(operations().failovers().checkpoint(group(group)));
         }
     }
 }

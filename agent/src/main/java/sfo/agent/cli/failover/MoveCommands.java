@@ -64,17 +64,13 @@ final class MoveCommands {
                             name,
                             news -> operations().moves().move(name, destination, dryRun, force, operator(), news)));
             return answer.body().orElse("") instanceof Views.PlanView
-                    ? new Answer(
-                            answer.exit(),
-                            name + " can move to " + destination + ". " + clients(name) + " No changes were made.",
-                            answer.reasons(),
-                            answer.body())
+                    ? answer.withText(
+                            name + " can move to " + destination + ". " + clients(name) + " No changes were made.")
                     : answer;
         }
 
         private String clients(String name) {
-            return session()
-                    .await(operations().shares().countClients(name))
+            return await(operations().shares().countClients(name))
                     .map(count -> count == 1 ? "1 client is connected." : count + " clients are connected.")
                     .orElse("The number of connected clients is unknown.");
         }
@@ -107,7 +103,7 @@ final class MoveCommands {
 
         @Override
         protected Answer run() {
-            return session().await(operations().moves().adopt(group(group), dryRun, operator()));
+            return await(operations().moves().adopt(group(group), dryRun, operator()));
         }
     }
 

@@ -43,7 +43,7 @@ final class RecoveryCommands {
 
         @Override
         protected String render(Object body) {
-            int width = session().console.width();
+            int width = width();
             return body instanceof Views.PlanView plan
                     ? OperationTables.plan(plan, undoes(), verbose, width)
                     : Render.any(body, session().now(), width);
@@ -65,7 +65,7 @@ final class RecoveryCommands {
     static final class Check extends OnGroup {
         @Override
         protected Answer run() {
-            Answer answer = session().await(operations().failovers().check(group(group)));
+            Answer answer = await(operations().failovers().check(group(group)));
             // Drop the answer's reasons if the text report already lists them, so that they are not printed twice.
             boolean listed = !json
                     && answer.body().orElse("") instanceof Views.CheckView report
@@ -87,7 +87,7 @@ final class RecoveryCommands {
 
         @Override
         protected Answer run() {
-            return session().await(operations().failovers().plan(group(group), undo));
+            return await(operations().failovers().plan(group(group), undo));
         }
 
         @Override
@@ -175,7 +175,7 @@ final class RecoveryCommands {
             String name = group(group);
             if (overridden.isPresent()) {
                 Overrides.showConditions(this);
-                if (session().console.canAsk() && !session().confirmed("Serve " + name + " without a majority?", yes)) {
+                if (session().console.canAsk() && !confirmed("Serve " + name + " without a majority?")) {
                     return Session.unchanged();
                 }
             }
@@ -200,7 +200,7 @@ final class RecoveryCommands {
     static final class Resolve extends OnGroup {
         @Override
         protected Answer run() {
-            return session().await(operations().failovers().resolve(group(group), operator()));
+            return await(operations().failovers().resolve(group(group), operator()));
         }
     }
 }

@@ -94,9 +94,9 @@ public final class GroupCommands extends CommandGroup {
             GroupDefinition complete = GroupSetting.apply(
                     GroupSetting.forNewGroup(group), values, session().now().atZone(ZoneOffset.UTC));
             boolean automatic = complete.autoFailover().isPresent();
-            session().console.err(Render.summary(complete, session().console.width()));
+            session().console.err(Render.summary(complete, width()));
             draft.notes().forEach(note -> session().console.err(note + "\n"));
-            if (!session().confirmed("Create group " + group.name() + "?", yes)) {
+            if (!confirmed("Create group " + group.name() + "?")) {
                 return Session.unchanged();
             }
             Answer created = follow(
@@ -112,10 +112,9 @@ public final class GroupCommands extends CommandGroup {
 
     /** Makes the same change, with the same checks, as {@code sfo group set --auto-failover on}. */
     private static Answer withAutoFailover(Subcommand command, String group, String verb, Answer before) {
-        Answer set = command.session()
-                .await(command.operations()
-                        .groups()
-                        .changeSettings(group, Map.of(GroupSetting.AUTO_FAILOVER, "on"), command.operator()));
+        Answer set = command.await(command.operations()
+                .groups()
+                .changeSettings(group, Map.of(GroupSetting.AUTO_FAILOVER, "on"), command.operator()));
         return set.exit() == ExitCode.DONE
                 ? new Answer(ExitCode.DONE, before.text() + "\n" + set.text(), before.reasons(), before.body())
                         .besides(set.reasons())
@@ -150,8 +149,7 @@ public final class GroupCommands extends CommandGroup {
 
         @Override
         protected String render(Object body) {
-            return Render.groupFully(
-                    (Views.GroupView) body, session().now(), session().console.width());
+            return Render.groupFully((Views.GroupView) body, session().now(), width());
         }
 
         @Override
@@ -311,17 +309,17 @@ public final class GroupCommands extends CommandGroup {
                 return replica.submit(this, group);
             }
             if (!values.isEmpty()) {
-                return session().await(operations().groups().changeSettings(group.name(), values, operator()));
+                return await(operations().groups().changeSettings(group.name(), values, operator()));
             }
             String server = kernel == null ? noKernel : kernel;
             if (server != null) {
                 KernelServer asked = KernelServer.parse(server);
                 DefinitionRules.byKernel(group, asked, kernel != null);
-                return session().await(operations().groups().byKernel(group.name(), asked, kernel != null, operator()));
+                return await(operations().groups().byKernel(group.name(), asked, kernel != null, operator()));
             }
             if (pattern != null) {
                 DefinitionRules.withoutPattern(group, pattern);
-                return session().await(operations().groups().forgetPattern(group.name(), pattern, operator()));
+                return await(operations().groups().forgetPattern(group.name(), pattern, operator()));
             }
             if (!quorum) {
                 return changeMac(group);
@@ -349,7 +347,7 @@ public final class GroupCommands extends CommandGroup {
                     .findFirst()
                     .orElse("");
             session().console.err(InterfaceForm.summary(group, InterfaceRules.slot(changed, slot), active));
-            if (!change.dryRun() && !session().confirmed("Change " + subject + "?", yes)) {
+            if (!change.dryRun() && !confirmed("Change " + subject + "?")) {
                 return Session.unchanged();
             }
             return follow(
@@ -384,7 +382,7 @@ public final class GroupCommands extends CommandGroup {
                                     .orElse("no witnesses")
                             : "witnesses " + String.join(", ", changed.witnesses()))
                     + "?";
-            if (!session().confirmed(question, yes)) {
+            if (!confirmed(question)) {
                 return Session.unchanged();
             }
             Answer answer = follow(
@@ -408,10 +406,10 @@ public final class GroupCommands extends CommandGroup {
             MacChoice choice = GroupDraft.mac(given, group.name(), chosen.slot(), group.members());
             String question = "Change the MAC address of " + group.name() + " " + slot + " to "
                     + choice.mac().map(Mac::value).orElse("each member's own") + "?";
-            if (!session().confirmed(question, yes)) {
+            if (!confirmed(question)) {
                 return Session.unchanged();
             }
-            return session().await(operations().groups().setMac(group.name(), chosen.slot(), choice, operator()));
+            return await(operations().groups().setMac(group.name(), chosen.slot(), choice, operator()));
         }
 
         private String askedMac(FailoverInterface chosen) {
@@ -446,7 +444,7 @@ public final class GroupCommands extends CommandGroup {
                     + group.targets().size()
                     + ", auto-services: " + group.services().size()
                     + ")? Its failover addresses will stop answering.";
-            if (!session().confirmed(question, yes)) {
+            if (!confirmed(question)) {
                 return Session.unchanged();
             }
             return follow(

@@ -171,7 +171,7 @@ public record GroupDraft(
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         members.stream()
-                .filter(m -> surveys.stream().noneMatch(s -> s.appliance().equals(m)))
+                .filter(m -> Views.SurveyView.of(m, surveys).isEmpty())
                 .forEach(m -> notes.add("note: " + m + " is not responding, so its NICs were not checked"));
         for (FailoverInterface slot : interfaces) {
             if (slot.gateways().isEmpty()) {
@@ -214,8 +214,7 @@ public record GroupDraft(
             throw new Invalid(
                     "NIC", member + "=" + nic.device(), "a NIC of a member, one of " + String.join(", ", members));
         }
-        Optional<Views.SurveyView> survey =
-                surveys.stream().filter(s -> s.appliance().equals(member)).findFirst();
+        Optional<Views.SurveyView> survey = Views.SurveyView.of(member, surveys);
         if (survey.isEmpty()) {
             return nic;
         }

@@ -10,9 +10,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Overrides;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -54,10 +54,7 @@ public final class MembersCommands {
         }
     }
 
-    abstract static class Change extends Subcommand {
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String group = "";
-
+    abstract static class Change extends OnGroup {
         @Option(
                 names = "--override",
                 paramLabel = "REASON",
@@ -93,14 +90,12 @@ public final class MembersCommands {
                     ? ""
                     : in.orElseThrow() + " would use another appliance's DRBD device names; to name its own, add:"
                             + options + "\n";
-            if (!session().confirmed(inherited + question, yes)) {
+            if (!confirmed(inherited + question)) {
                 return Session.unchanged();
             }
             Answer answer =
                     follow("change", name, news -> operations().groups().changeMembers(change, operator(), news));
-            return answer.exit() == ExitCode.DONE
-                    ? answer
-                    : new Answer(answer.exit(), inherited + answer.text(), answer.reasons(), answer.body());
+            return answer.exit() == ExitCode.DONE ? answer : answer.withText(inherited + answer.text());
         }
     }
 

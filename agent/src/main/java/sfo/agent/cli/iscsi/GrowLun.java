@@ -37,8 +37,8 @@ final class GrowLun extends OnLun {
                     List.of(GrowthRules.lun(grown, name, number)),
                     plan + "." + effects);
         }
-        return session().confirmed(plan + "?" + effects, yes)
-                ? session().await(operations().growth().growLun(group, name, number, bytes, operator()))
+        return confirmed(plan + "?" + effects)
+                ? await(operations().growth().growLun(group, name, number, bytes, operator()))
                 : Session.unchanged();
     }
 }

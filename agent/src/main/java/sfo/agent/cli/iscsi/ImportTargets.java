@@ -13,8 +13,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Table;
 import sfo.agent.cli.share.ImportRoots;
 import sfo.agent.operations.TargetOperations;
@@ -44,10 +44,7 @@ import sfo.protocol.model.Reason;
             "  sfo target import g1 /etc/tgt/targets.conf --root /srv/luns=tank:luns --dry-run",
             "  sfo target import g1 saveconfig.json --root /dev/vg0=tank:luns"
         })
-final class ImportTargets extends Subcommand {
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
-
+final class ImportTargets extends OnGroup {
     @Parameters(
             index = "1..*",
             arity = "1..*",
@@ -103,7 +100,7 @@ final class ImportTargets extends Subcommand {
         if (!yes) {
             session().console.err(render(view));
         }
-        if (!session().confirmed("Import " + count + " into group " + group + "?", yes)) {
+        if (!confirmed("Import " + count + " into group " + group + "?")) {
             return Session.unchanged();
         }
         Answer answer = importAll(view, source, "Imported " + count + ".");
@@ -139,7 +136,7 @@ final class ImportTargets extends Subcommand {
                 if (file.isPresent()) {
                     SecretFile.write(file.get(), secret.orElseThrow() + "\n");
                 }
-                return session().await(operations().targets().importTarget(group, target, file, operator()));
+                return await(operations().targets().importTarget(group, target, file, operator()));
             } finally {
                 if (file.isPresent()) {
                     Files.deleteIfExists(file.get());
@@ -167,7 +164,7 @@ final class ImportTargets extends Subcommand {
     @Override
     protected String render(Object body) {
         TargetImport.View view = (TargetImport.View) body;
-        int width = session().console.width();
+        int width = width();
         Table taken = TargetCommands.ListVerb.table();
         Table lost = new Table("  ");
         for (TargetImport.Taken one : view.targets()) {

@@ -40,15 +40,14 @@ final class ResolveLun extends OnLun {
         int number = number(definition());
         String question = "Serve the " + use + " file as LUN " + number + " of target " + name + "?"
                 + (restored ? " Its data changes, so unmount it on every initiator first." : "");
-        if (!session().confirmed(question, yes)) {
+        if (!confirmed(question)) {
             return Session.unchanged();
         }
         List<String> initiators = restored && !ignoreInitiators
-                ? session().await(operations().targets().initiators(group, TargetRules.need(definition(), name)))
+                ? await(operations().targets().initiators(group, TargetRules.need(definition(), name)))
                 : List.of();
         return initiators.isEmpty()
-                ? session()
-                        .await(operations().targets().resolveLun(group, name, number, restored, acceptLoss, operator()))
+                ? await(operations().targets().resolveLun(group, name, number, restored, acceptLoss, operator()))
                 : Answer.refused(
                         "Request refused. No changes were made.",
                         List.of(Lun.inUse("lun:" + name + "/" + number, initiators)));

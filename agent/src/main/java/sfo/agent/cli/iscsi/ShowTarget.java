@@ -27,8 +27,7 @@ final class ShowTarget extends Look {
     @Override
     protected Answer run() {
         IscsiTarget target = TargetRules.need(known(group), name);
-        return Answer.done(
-                "", new Shown(target, session().await(operations().targets().initiators(group, target))));
+        return Answer.done("", new Shown(target, await(operations().targets().initiators(group, target))));
     }
 
     @Override
@@ -36,7 +35,7 @@ final class ShowTarget extends Look {
         Shown shown = (Shown) body;
         Table table = TargetCommands.ListVerb.table();
         TargetCommands.ListVerb.rows(table, group, shown.target());
-        return table.text(session().console.width()) + "Logged in to this appliance: "
+        return table.text(width()) + "Logged in to this appliance: "
                 + (shown.initiators().isEmpty() ? "none" : String.join(", ", shown.initiators())) + "\n";
     }
 }

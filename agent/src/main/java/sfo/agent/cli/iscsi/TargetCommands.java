@@ -15,6 +15,7 @@ import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.cli.command.Subcommand;
@@ -49,10 +50,7 @@ import sfo.protocol.model.Names;
             TargetCommands.Destroy.class
         })
 public final class TargetCommands extends CommandGroup {
-    abstract static class OnTarget extends Subcommand {
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String group = "";
-
+    abstract static class OnTarget extends OnGroup {
         @Parameters(index = "1", paramLabel = "NAME", description = "The name of the target, unique within the group.")
         String name = "";
 
@@ -89,7 +87,7 @@ public final class TargetCommands extends CommandGroup {
         final Answer preview(UnaryOperator<GroupDefinition> change, List<Lun> luns, String plan) {
             Answer checked = DryRun.of(this, group, change, plan);
             Answer room = checked.exit() == ExitCode.DONE
-                    ? session().await(operations().targets().checkRoom(group, luns))
+                    ? await(operations().targets().checkRoom(group, luns))
                     : checked;
             return room.exit() == ExitCode.DONE ? checked : room;
         }
@@ -204,7 +202,7 @@ public final class TargetCommands extends CommandGroup {
                     group, name, chosen, luns, List.copyOf(initiators), normalizedClients(clients), chap, everyone);
             return dryRun.on
                     ? preview(definition, target)
-                    : session().await(operations().targets().createTarget(target, operator()));
+                    : await(operations().targets().createTarget(target, operator()));
         }
 
         private Answer preview(GroupDefinition definition, Requests.NewTarget asked) {
@@ -251,7 +249,7 @@ public final class TargetCommands extends CommandGroup {
             ((Map<?, ?>) body)
                     .forEach((name, list) ->
                             ((List<?>) list).forEach(t -> rows(table, String.valueOf(name), (IscsiTarget) t)));
-            return table.text(session().console.width());
+            return table.text(width());
         }
 
         static Table table() {
@@ -390,10 +388,10 @@ public final class TargetCommands extends CommandGroup {
             }
             String numbers = removed.stream().map(String::valueOf).collect(Collectors.joining(", "));
             String question = "Remove LUN " + numbers + " from target " + name + "? Initiators will lose access to it.";
-            if (!removed.isEmpty() && !session().confirmed(question, yes)) {
+            if (!removed.isEmpty() && !confirmed(question)) {
                 return Session.unchanged();
             }
-            return session().await(operations().targets().changeTarget(change, operator()));
+            return await(operations().targets().changeTarget(change, operator()));
         }
     }
 
@@ -415,10 +413,10 @@ public final class TargetCommands extends CommandGroup {
                         now -> TargetRules.without(now, name),
                         "Remove target " + name + ". Its initiators lose access at once. The LUN files are kept.");
             }
-            if (!session().confirmed("Remove target " + name + " from group " + group + "?", yes)) {
+            if (!confirmed("Remove target " + name + " from group " + group + "?")) {
                 return Session.unchanged();
             }
-            return session().await(operations().targets().destroyTarget(group, name, operator()));
+            return await(operations().targets().destroyTarget(group, name, operator()));
         }
     }
 }

@@ -17,6 +17,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.Finding;
@@ -76,7 +77,7 @@ public record StatusPage(
         return status.groups().stream()
                 .flatMap(group -> group.reasons().stream())
                 .anyMatch(reason -> ReasonCode.MEMBER_SILENT.isOf(reason)
-                        && reason.text().startsWith("appliance " + appliance + " "));
+                        && reason.resource().equals(ResourceNames.appliance(appliance)));
     }
 
     private boolean inMaintenance(String appliance) {

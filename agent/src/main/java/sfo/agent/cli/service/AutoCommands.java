@@ -16,6 +16,7 @@ import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.cli.command.Subcommand;
@@ -171,7 +172,7 @@ final class AutoCommands extends CommandGroup {
         List<String> words = new ArrayList<>();
 
         final ServiceView found() {
-            List<ServiceView> all = session().await(operations().services().listServices());
+            List<ServiceView> all = await(operations().services().listServices());
             String name = words.get(words.size() - 1);
             List<ServiceView> fitting = all.stream()
                     .filter(v -> v.service().name().equals(name))
@@ -193,10 +194,9 @@ final class AutoCommands extends CommandGroup {
 
         final Answer act(Requests.ServiceVerb verb) {
             ServiceView view = found();
-            return session()
-                    .await(operations()
-                            .services()
-                            .service(verb, view.group(), view.service().name(), operator()));
+            return await(operations()
+                    .services()
+                    .service(verb, view.group(), view.service().name(), operator()));
         }
     }
 
@@ -219,12 +219,9 @@ final class AutoCommands extends CommandGroup {
                 "  sfo auto create g1 cold --tier --volume tank --path data --at \"0 2 * * 6\" --to /archive/tank"
                         + " --older-than 180 --pattern \"*.iso\""
             })
-    static final class Create extends Subcommand {
+    static final class Create extends OnGroup {
         @Mixin
         DryRun dryRun = new DryRun();
-
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String group = "";
 
         @Parameters(index = "1", paramLabel = "NAME", description = "The name of the service, unique within the group.")
         String name = "";
@@ -348,13 +345,12 @@ final class AutoCommands extends CommandGroup {
         }
 
         private Answer create(GroupDefinition definition, AutoService service) {
-            Answer answer = session()
-                    .await(operations()
-                            .services()
-                            .createService(new Requests.NewService(group, service, replaces), operator()));
+            Answer answer = await(operations()
+                    .services()
+                    .createService(new Requests.NewService(group, service, replaces), operator()));
             return answer.exit() != ExitCode.DONE
                     ? answer
-                    : new Answer(answer.exit(), answer.text() + whatIsKept(service), answer.reasons(), answer.body())
+                    : answer.withText(answer.text() + whatIsKept(service))
                             .besides(CopyAdvice.forNew(definition, service));
         }
     }
@@ -433,7 +429,7 @@ final class AutoCommands extends CommandGroup {
             }
             String done = "auto-service " + name + " was changed; this applies from its next run"
                     + (copy.secrets().isPresent() ? ", and not to snapshots that it has already sent" : "");
-            return session().await(operations().services().changeService(view.group(), change, done, operator()));
+            return await(operations().services().changeService(view.group(), change, done, operator()));
         }
 
         private AutoService changed(AutoService service, Instant now) {
@@ -467,7 +463,7 @@ final class AutoCommands extends CommandGroup {
                 known(group);
             }
             List<Kind> chosen = kinds.chosen();
-            List<ServiceView> shown = session().await(operations().services().listServices()).stream()
+            List<ServiceView> shown = await(operations().services().listServices()).stream()
                     .filter(v -> group == null || v.group().equals(group))
                     .filter(v -> chosen.isEmpty() || chosen.contains(v.service().kind()))
                     .toList();
@@ -495,7 +491,7 @@ final class AutoCommands extends CommandGroup {
                                 ? "-"
                                 : line(v.runs().get(0), session().now()));
             });
-            return table.text(session().console.width());
+            return table.text(width());
         }
     }
 
@@ -560,8 +556,7 @@ final class AutoCommands extends CommandGroup {
                     .forEach(run -> table.row(
                             run.started().truncatedTo(ChronoUnit.SECONDS).toString(),
                             line(run, session().now())));
-            return "auto-service " + s.name() + " of group " + v.group() + "\n"
-                    + table.text(session().console.width());
+            return "auto-service " + s.name() + " of group " + v.group() + "\n" + table.text(width());
         }
 
         private static Optional<String> keeps(AutoService service) {
@@ -608,10 +603,9 @@ final class AutoCommands extends CommandGroup {
                 return preview("Run", "");
             }
             ServiceView view = found();
-            return session()
-                    .await(operations()
-                            .services()
-                            .runService(view.group(), view.service().name(), operator()));
+            return await(operations()
+                    .services()
+                    .runService(view.group(), view.service().name(), operator()));
         }
     }
 
@@ -632,11 +626,10 @@ final class AutoCommands extends CommandGroup {
             AutoService service = view.service();
             String question = "Let volume " + service.volume() + " take over the destination of " + service.name() + "?"
                     + (acceptLoss ? " The next run may delete or overwrite the files there." : "");
-            return session().confirmed(question, yes)
-                    ? session()
-                            .await(operations()
-                                    .services()
-                                    .adoptDestination(view.group(), service.name(), acceptLoss, operator()))
+            return confirmed(question)
+                    ? await(operations()
+                            .services()
+                            .adoptDestination(view.group(), service.name(), acceptLoss, operator()))
                     : Session.unchanged();
         }
     }
@@ -686,7 +679,7 @@ final class AutoCommands extends CommandGroup {
             }
             ServiceView view = found();
             String question = "Remove auto-service " + view.service().name() + " from group " + view.group() + "?";
-            return session().confirmed(question, yes) ? act(Requests.ServiceVerb.DESTROY) : Session.unchanged();
+            return confirmed(question) ? act(Requests.ServiceVerb.DESTROY) : Session.unchanged();
         }
     }
 }

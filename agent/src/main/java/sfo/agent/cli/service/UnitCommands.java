@@ -8,6 +8,7 @@ import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.definition.UnitRules;
 import sfo.protocol.control.Answer;
@@ -34,7 +35,7 @@ final class UnitCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            return session().await(operations().units().addUnit(known(name).name(), Names.unit(unit), operator()));
+            return await(operations().units().addUnit(known(name).name(), Names.unit(unit), operator()));
         }
     }
 
@@ -66,14 +67,14 @@ final class UnitCommands extends CommandGroup {
         @Override
         protected String render(Object body) {
             Table table = new Table("").row("GROUP", "UNIT", "STATE");
-            List<Row> rows = ((List<?>) body).stream().map(Row.class::cast).toList();
+            List<Row> rows = Render.all(Row.class, body);
             rows.forEach(row -> table.row(
                     row.group(),
                     row.unit(),
                     row.running()
                             .map(running -> running ? "running" : "not running")
                             .orElse("unknown here")));
-            return rows.isEmpty() ? "" : table.text(session().console.width());
+            return rows.isEmpty() ? "" : table.text(width());
         }
 
         @Override
@@ -97,10 +98,10 @@ final class UnitCommands extends CommandGroup {
         protected Answer run() {
             String full = Names.unit(unit);
             UnitRules.without(known(name), full);
-            if (!session().confirmed("Stop " + full + " and remove it from group " + name + "?", yes)) {
+            if (!confirmed("Stop " + full + " and remove it from group " + name + "?")) {
                 return Session.unchanged();
             }
-            return session().await(operations().units().removeUnit(name, full, operator()));
+            return await(operations().units().removeUnit(name, full, operator()));
         }
     }
 }

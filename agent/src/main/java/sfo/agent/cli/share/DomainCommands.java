@@ -7,8 +7,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -29,10 +29,7 @@ final class DomainCommands extends CommandGroup {
                         + " have to reconnect."
             },
             footer = {"", "Example:", "  sfo domain join g1 corp.example.com --dns 10.77.0.2 --password /root/admin"})
-    static final class Join extends Subcommand {
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String group = "";
-
+    static final class Join extends OnGroup {
         @Parameters(index = "1", paramLabel = "REALM", description = "The DNS name of the domain.")
         String realm = "";
 
@@ -74,16 +71,15 @@ final class DomainCommands extends CommandGroup {
                 throw new Invalid("--user", user.replaceFirst("(?s)%.*", "%…"), "a user name without a password");
             }
             DefinitionRules.withDomain(known(group), domain);
-            return session()
-                    .await(operations()
-                            .shares()
-                            .joinDomain(
-                                    new Requests.Join(
-                                            group,
-                                            domain,
-                                            user,
-                                            session().console.file(password).toString()),
-                                    operator()));
+            return await(operations()
+                    .shares()
+                    .joinDomain(
+                            new Requests.Join(
+                                    group,
+                                    domain,
+                                    user,
+                                    session().console.file(password).toString()),
+                            operator()));
         }
     }
 
@@ -91,18 +87,14 @@ final class DomainCommands extends CommandGroup {
             name = "leave",
             description = "Leave the domain. Domain users lose access; their files keep their numeric owner IDs.",
             footer = {"", "Example: sfo domain leave g1"})
-    static final class Leave extends Subcommand {
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String group = "";
-
+    static final class Leave extends OnGroup {
         @Override
         protected Answer run() {
             known(group);
-            if (!session()
-                    .confirmed("Remove group " + group + " from its domain? Domain users will lose access.", yes)) {
+            if (!confirmed("Remove group " + group + " from its domain? Domain users will lose access.")) {
                 return Session.unchanged();
             }
-            return session().await(operations().shares().leaveDomain(group, operator()));
+            return await(operations().shares().leaveDomain(group, operator()));
         }
     }
 }

@@ -1,9 +1,8 @@
 package sfo.agent.cli.share;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Names;
 
@@ -12,18 +11,13 @@ import sfo.protocol.model.Names;
         name = "end-grace",
         description = "Stop waiting for the NFS clients that sfo status names. They lose their locks.",
         footer = {"", "Example: sfo share end-grace g1"})
-final class EndGrace extends Subcommand {
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
-
+final class EndGrace extends OnGroup {
     @Override
     protected Answer run() {
         Names.name("group", group);
         known(group);
         String question = "End the NFS grace period of group " + group
                 + "? Clients that have not reclaimed their locks lose them.";
-        return session().confirmed(question, yes)
-                ? session().await(operations().shares().endNfsGrace(group, operator()))
-                : Session.unchanged();
+        return confirmed(question) ? await(operations().shares().endNfsGrace(group, operator())) : Session.unchanged();
     }
 }

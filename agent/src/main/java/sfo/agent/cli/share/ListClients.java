@@ -22,7 +22,7 @@ final class ListClients extends Look {
 
     @Override
     protected Answer run() {
-        return session().await(operations().shares().clients(known(group).name()));
+        return await(operations().shares().clients(known(group).name()));
     }
 
     @Override
@@ -36,9 +36,7 @@ final class ListClients extends Look {
                         cell(client.address()),
                         cell(client.user()),
                         cell(String.join(", ", client.resources()))));
-        return clients.isEmpty()
-                ? "No client is connected.\n"
-                : table.text(session().console.width());
+        return clients.isEmpty() ? "No client is connected.\n" : table.text(width());
     }
 
     /** An initiator chooses its own name, which must not control the terminal. */

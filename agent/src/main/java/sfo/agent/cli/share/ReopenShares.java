@@ -1,9 +1,8 @@
 package sfo.agent.cli.share;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Names;
 
@@ -13,18 +12,13 @@ import sfo.protocol.model.Names;
         description =
                 "Serve the new directory of each share whose directory was replaced. The share's server restarts.",
         footer = {"", "Example: sfo share reopen g1"})
-final class ReopenShares extends Subcommand {
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
-
+final class ReopenShares extends OnGroup {
     @Override
     protected Answer run() {
         Names.name("group", group);
         known(group);
         String question =
                 "Restart the servers of the replaced shares in group " + group + "? Their clients must reconnect.";
-        return session().confirmed(question, yes)
-                ? session().await(operations().shares().reopenShares(group, operator()))
-                : Session.unchanged();
+        return confirmed(question) ? await(operations().shares().reopenShares(group, operator())) : Session.unchanged();
     }
 }

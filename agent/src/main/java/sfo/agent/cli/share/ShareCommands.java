@@ -16,8 +16,8 @@ import sfo.agent.cli.command.AcceptExposure;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.ShareAccess;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.access.ShareDefaults;
@@ -55,10 +55,7 @@ final class ShareCommands extends CommandGroup {
             "Choose which changes survive a power cut: all (strict), or only what the client flushed (client), which is faster."
                     + " A new share follows its group's setting (group).";
 
-    abstract static class OnShare extends Subcommand {
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String group = "";
-
+    abstract static class OnShare extends OnGroup {
         @Parameters(index = "1", paramLabel = "NAME", description = "The name of the SMB share or NFS export.")
         String name = "";
 
@@ -232,7 +229,7 @@ final class ShareCommands extends CommandGroup {
             return exposure.refusal(definition, change.apply(definition), false)
                     .orElseGet(() -> dryRun.on
                             ? SharePreview.of(this, definition, change)
-                            : session().await(operations().shares().createShares(shares, operator())));
+                            : await(operations().shares().createShares(shares, operator())));
         }
     }
 
@@ -260,7 +257,7 @@ final class ShareCommands extends CommandGroup {
             ((Map<?, ?>) body)
                     .forEach((name, list) ->
                             ((List<?>) list).forEach(share -> row(table, String.valueOf(name), (Share) share)));
-            return table.text(session().console.width());
+            return table.text(width());
         }
     }
 
@@ -377,7 +374,7 @@ final class ShareCommands extends CommandGroup {
             return exposure.refusal(definition, DefinitionRules.withChanged(definition, change), false)
                     .orElseGet(() -> dryRun.on
                             ? SharePreview.of(this, definition, now -> DefinitionRules.withChanged(now, change))
-                            : session().await(operations().shares().changeShare(change, operator())));
+                            : await(operations().shares().changeShare(change, operator())));
         }
     }
 
@@ -396,10 +393,10 @@ final class ShareCommands extends CommandGroup {
                         now -> DefinitionRules.withoutShare(now, protocol, name),
                         "Remove " + protocol + " share " + name + ". Its clients lose access. Its files are kept.");
             }
-            if (!session().confirmed("Remove " + protocol + " share " + name + " from group " + group + "?", yes)) {
+            if (!confirmed("Remove " + protocol + " share " + name + " from group " + group + "?")) {
                 return Session.unchanged();
             }
-            return session().await(operations().shares().destroyShare(group, protocol, name, operator()));
+            return await(operations().shares().destroyShare(group, protocol, name, operator()));
         }
     }
 }

@@ -12,8 +12,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.AcceptExposure;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ImportRules;
@@ -43,11 +43,8 @@ import sfo.protocol.model.Names;
             "  sfo share import g1 /etc/samba/smb.conf --root /srv/tank=tank --dry-run",
             "  sfo share import g1 /etc/exports /etc/exports.d/*.exports --root /srv=tank"
         })
-final class ShareImport extends Subcommand {
+final class ShareImport extends OnGroup {
     private static final Duration LIMIT = Duration.ofSeconds(10);
-
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
 
     @Parameters(
             index = "1..*",
@@ -114,16 +111,12 @@ final class ShareImport extends Subcommand {
         if (!yes) {
             session().console.err(render(view));
         }
-        if (!session().confirmed("Import " + count(view) + " into group " + group + "?", yes)) {
+        if (!confirmed("Import " + count(view) + " into group " + group + "?")) {
             return Session.unchanged();
         }
-        Answer answer = session().await(operations().shares().createShares(shares, operator()));
+        Answer answer = await(operations().shares().createShares(shares, operator()));
         if (answer.exit() == ExitCode.DONE && view.imported() < view.found()) {
-            answer = new Answer(
-                    answer.exit(),
-                    answer.text() + " (" + count(view) + " in the files)",
-                    answer.reasons(),
-                    answer.body());
+            answer = answer.withText(answer.text() + " (" + count(view) + " in the files)");
         }
         // Attach the preview only if the confirmation prompt has not already shown it.
         return yes || json ? answer.with(view) : answer;
@@ -161,7 +154,7 @@ final class ShareImport extends Subcommand {
         }
         lost.forEach(verbose, left::row);
         view.skipped().forEach(one -> left.row(one.what(), one.why()));
-        int width = session().console.width();
+        int width = width();
         String rest = left.text(width);
         String title = "\nNot imported (to add a share manually, run: sfo share create):\n";
         Table warnings = new Table("");

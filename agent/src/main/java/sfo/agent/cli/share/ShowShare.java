@@ -63,7 +63,7 @@ final class ShowShare extends Look {
                             .row("Can write", list(entrance.write()))
                             .row("Can only read", list(entrance.read()))
                             .row("From", list(entrance.from()))
-                            .text(session().console.width()));
+                            .text(width()));
         }
         return out.toString();
     }

@@ -18,8 +18,9 @@ import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
@@ -44,10 +45,7 @@ import sfo.protocol.model.Names;
 final class UserCommands extends CommandGroup {
     private static final Pattern GROUP = Pattern.compile("([^:]*)(?::(\\d{1,10}))?");
 
-    abstract static class OnUser extends Subcommand {
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String group = "";
-
+    abstract static class OnUser extends OnGroup {
         @Parameters(index = "1", paramLabel = "NAME", description = "The user's name.")
         String name = "";
 
@@ -59,7 +57,7 @@ final class UserCommands extends CommandGroup {
 
         /** The dry run of a change to an existing user, who may have been added with smbpasswd. */
         final Answer preview(String plan) {
-            Answer listed = session().await(operations().users().users(group));
+            Answer listed = await(operations().users().users(group));
             if (!(listed.body().orElse("") instanceof List<?> users)) {
                 return listed;
             }
@@ -70,7 +68,7 @@ final class UserCommands extends CommandGroup {
         }
 
         final Answer preview(CompletionStage<Answer> check, String plan) {
-            Answer checked = session().await(check);
+            Answer checked = await(check);
             return checked.exit() == ExitCode.DONE ? DryRun.of(this, group, plan + checked.text()) : checked;
         }
     }
@@ -171,7 +169,7 @@ final class UserCommands extends CommandGroup {
                                 + (groups.isEmpty() ? "" : " and to the Unix groups " + String.join(", ", groups))
                                 + ". Every member gets a Unix account without a shell, unless it has one of that name.");
             }
-            return session().await(operations().users().addUser(user, secret(), operator()));
+            return await(operations().users().addUser(user, secret(), operator()));
         }
     }
 
@@ -193,8 +191,7 @@ final class UserCommands extends CommandGroup {
                 password.checkIfGiven(session(), name);
                 return preview("Set the SMB password of user " + name + ", and end its SMB sessions.");
             }
-            return session()
-                    .await(operations().users().setPassword(group, name, password.read(session(), name), operator()));
+            return await(operations().users().setPassword(group, name, password.read(session(), name), operator()));
         }
     }
 
@@ -239,8 +236,7 @@ final class UserCommands extends CommandGroup {
                                                 + ". ")
                                 + "Its SMB clients reconnect.");
             }
-            return session()
-                    .await(operations().users().changeGroups(group, name, unixGroups(joined), left, operator()));
+            return await(operations().users().changeGroups(group, name, unixGroups(joined), left, operator()));
         }
     }
 
@@ -254,14 +250,13 @@ final class UserCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            return session().await(operations().users().users(Names.name("group", group)));
+            return await(operations().users().users(Names.name("group", group)));
         }
 
         @Override
         protected String render(Object body) {
             Table table = new Table("").row("USER", "UID", "GROUPS", "SMB PASSWORD");
-            for (Object item : (List<?>) body) {
-                UserView user = (UserView) item;
+            for (UserView user : Render.all(UserView.class, body)) {
                 table.row(
                         user.name(),
                         user.account()
@@ -270,7 +265,7 @@ final class UserCommands extends CommandGroup {
                         user.account().map(ListVerb::groups).orElse("(added with smbpasswd)"),
                         user.password().map(set -> set ? "set" : "none").orElse("unknown"));
             }
-            return table.text(session().console.width());
+            return table.text(width());
         }
 
         private static String groups(GroupUser user) {
@@ -295,10 +290,10 @@ final class UserCommands extends CommandGroup {
             if (dryRun.on) {
                 return preview("Remove user " + name + " and end its SMB sessions. Its files are kept.");
             }
-            if (!session().confirmed("Remove user " + name + " from group " + group + "?", yes)) {
+            if (!confirmed("Remove user " + name + " from group " + group + "?")) {
                 return Session.unchanged();
             }
-            return session().await(operations().users().removeUser(group, name, operator()));
+            return await(operations().users().removeUser(group, name, operator()));
         }
     }
 }

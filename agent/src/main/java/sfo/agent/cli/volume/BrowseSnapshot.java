@@ -27,7 +27,7 @@ final class BrowseSnapshot extends SnapshotCommands.OnSnapshot {
 
     @Override
     Answer run(SnapshotOperations snapshots, String group, String volume) {
-        return session().await(snapshots.browse(known(group), volume, name, path, start));
+        return await(snapshots.browse(known(group), volume, name, path, start));
     }
 
     @Override
@@ -45,7 +45,7 @@ final class BrowseSnapshot extends SnapshotCommands.OnSnapshot {
                         entry.type().equals("file") ? MirrorTable.size(entry.bytes()) : "-",
                         entry.modified().truncatedTo(ChronoUnit.SECONDS).toString(),
                         printable(entry.name())));
-        return table.text(session().console.width())
+        return table.text(width())
                 + page.next()
                         .map(next -> "The directory has " + page.total() + " entries. For the next page, add: --start="
                                 + ShellWord.of(printable(next)) + "\n")

@@ -80,17 +80,15 @@ public final class CdpCommands extends CommandGroup {
         final Answer act(Requests.VolumeVerb verb, String question) {
             Found found = found();
             if (!question.isEmpty()
-                    && !session()
-                            .confirmed(question.replace("VOLUME", found.group().name() + "/" + found.volume()), yes)) {
+                    && !confirmed(question.replace("VOLUME", found.group().name() + "/" + found.volume()))) {
                 return Session.unchanged();
             }
-            return session()
-                    .await(operations().volumes().volume(verb, found.group().name(), found.volume(), operator()));
+            return await(operations().volumes().volume(verb, found.group().name(), found.volume(), operator()));
         }
 
         @Override
         protected String render(Object body) {
-            return Render.any(body, session().now(), session().console.width());
+            return Render.any(body, session().now(), width());
         }
     }
 
@@ -108,8 +106,8 @@ public final class CdpCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            List<MirrorTable.Row> all = MirrorTable.rows(
-                    groups(), session().await(operations().monitoring().usage()));
+            List<MirrorTable.Row> all =
+                    MirrorTable.rows(groups(), await(operations().monitoring().usage()));
             boolean isGroup = name != null
                     && all.stream().noneMatch(row -> row.volume().name().equals(name))
                     && definition(name).isPresent();
@@ -129,8 +127,7 @@ public final class CdpCommands extends CommandGroup {
 
         @Override
         protected String render(Object body) {
-            return MirrorTable.text(
-                    (List<?>) body, verbose, session().now(), session().console.width());
+            return MirrorTable.text((List<?>) body, verbose, session().now(), width());
         }
     }
 

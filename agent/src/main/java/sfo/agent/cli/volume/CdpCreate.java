@@ -218,7 +218,7 @@ final class CdpCreate extends Subcommand {
         }
         EngineRules.Choice choice = EngineRules.forVolume(
                 typedEngine,
-                session().await(operations().appliance().status()).defaultEngine(),
+                await(operations().appliance().status()).defaultEngine(),
                 group.members(),
                 volume(group, volume, 0, backing));
         boolean managed = choice.engine() == Engine.DRBD && !otherKind;
@@ -300,16 +300,12 @@ final class CdpCreate extends Subcommand {
                 keepData ? KeepData.create(this, group, typed, managed) : dryRun ? check(request) : submit(request);
         return otherKind || answer.exit() != ExitCode.DONE
                 ? answer
-                : new Answer(
-                        answer.exit(),
-                        answer.text() + "\nEngine: " + choice.describe() + "."
-                                + (fs == null && !keepData ? SNAPSHOT_HINT : ""),
-                        answer.reasons(),
-                        answer.body());
+                : answer.withText(answer.text() + "\nEngine: " + choice.describe() + "."
+                        + (fs == null && !keepData ? SNAPSHOT_HINT : ""));
     }
 
     Answer check(Requests.NewVolumes request) {
-        return session().await(operations().volumes().createVolumes(request.asDryRun(), operator(), news -> {}));
+        return await(operations().volumes().createVolumes(request.asDryRun(), operator(), news -> {}));
     }
 
     Answer submit(Requests.NewVolumes request) {
@@ -335,7 +331,7 @@ final class CdpCreate extends Subcommand {
     }
 
     private List<Views.TravelView> found(GroupDefinition group) {
-        return CdpFound.look(this, session().await(operations().appliance().status()), group)
+        return CdpFound.look(this, await(operations().appliance().status()), group)
                 .found();
     }
 
@@ -405,7 +401,7 @@ final class CdpCreate extends Subcommand {
 
     @Override
     protected String render(Object body) {
-        return CdpFound.text((Views.DiscoveryView) body, session().console.width());
+        return CdpFound.text((Views.DiscoveryView) body, width());
     }
 
     /** @param type the file system type, which is also the option's name */

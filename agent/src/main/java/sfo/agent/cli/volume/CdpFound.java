@@ -54,14 +54,13 @@ final class CdpFound extends Look {
     /** Discovers this appliance's storage, and whether the group includes it or could add it. */
     static DiscoveryView look(Subcommand verb, Views.StatusView status, GroupDefinition group) {
         String self = status.appliance();
-        List<SurveyView> surveys = verb.session()
-                .await(verb.operations()
-                        .appliance()
-                        .survey(
-                                Stream.concat(Stream.of(self), group.members().stream())
-                                        .distinct()
-                                        .toList(),
-                                true));
+        List<SurveyView> surveys = verb.await(verb.operations()
+                .appliance()
+                .survey(
+                        Stream.concat(Stream.of(self), group.members().stream())
+                                .distinct()
+                                .toList(),
+                        true));
         String holder = status.groups().stream()
                 .filter(each -> each.definition().name().equals(group.name()))
                 .map(each -> each.claim().appliance())
@@ -80,7 +79,7 @@ final class CdpFound extends Look {
 
     @Override
     protected String render(Object body) {
-        return text((DiscoveryView) body, session().console.width());
+        return text((DiscoveryView) body, width());
     }
 
     static String text(DiscoveryView view, int width) {

@@ -25,7 +25,7 @@ final class ConvertVolume extends CdpCommands.OnVolume {
         String question = "Convert " + group + "/" + found.volume()
                 + " to DRBD? Clients pause"
                 + " while the group restarts, and a failover loses writes until the replica is copied.";
-        if (!dryRun && !session().confirmed(question, yes)) {
+        if (!dryRun && !confirmed(question)) {
             return Session.unchanged();
         }
         session().console.onDetach("sfo: detached; the conversion continues. See: sfo cdp show " + group);

@@ -32,7 +32,7 @@ final class GrowVolume extends CdpCommands.OnVolume {
         String question = "Grow " + group + "/" + found.volume() + " from " + GrowthRules.shown(current.bytes())
                 + " to " + GrowthRules.shown(grown.bytes()) + "? This cannot be undone. "
                 + GrowthRules.impact(grown);
-        if (!dryRun && !grown.equals(current) && !session().confirmed(question, yes)) {
+        if (!dryRun && !grown.equals(current) && !confirmed(question)) {
             return Session.unchanged();
         }
         session().console.onDetach("sfo: detached; the volume continues to grow. See: sfo cdp show " + group);

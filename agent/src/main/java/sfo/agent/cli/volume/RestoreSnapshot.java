@@ -98,20 +98,17 @@ final class RestoreSnapshot extends SnapshotCommands.OnSnapshot {
                 .toList();
         // A preview of a copy downloads its files, so it is made only on request.
         if (dryRun || (from == null && (!yes || all.size() > 1))) {
-            Answer preview = inTurn(
-                    all, each -> session().await(snapshots.restore(group, volume, each, true, operator(), news -> {})));
+            Answer preview =
+                    inTurn(all, each -> await(snapshots.restore(group, volume, each, true, operator(), news -> {})));
             if (dryRun || preview.exit() != ExitCode.DONE) {
                 return preview;
             }
             show(preview);
         }
         String what = lun != null ? "LUN " + lun : paths.isEmpty() ? "all" : String.join(", ", paths);
-        if (!session()
-                .confirmed(
-                        "Restore " + what + " of " + group + "/" + volume + " from "
-                                + (from == null ? "snapshot " : from + " as of ") + name
-                                + (to == null ? ", replacing the current data?" : " to " + to + "?"),
-                        yes)) {
+        if (!confirmed("Restore " + what + " of " + group + "/" + volume + " from "
+                + (from == null ? "snapshot " : from + " as of ") + name
+                + (to == null ? ", replacing the current data?" : " to " + to + "?"))) {
             return Session.unchanged();
         }
         session().console.onDetach("sfo: detached; the restore continues in the agent. See: sfo history " + group);
@@ -189,6 +186,6 @@ final class RestoreSnapshot extends SnapshotCommands.OnSnapshot {
         if (!plan.kept().isEmpty()) {
             table.row("Keeps", String.join(", ", plan.kept()) + " (not in the snapshot)");
         }
-        return table.text(session().console.width());
+        return table.text(width());
     }
 }

@@ -15,6 +15,7 @@ import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.MirrorTable;
+import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.SnapshotOperations;
 import sfo.agent.rules.definition.AutoRules;
@@ -97,7 +98,7 @@ public final class SnapshotCommands extends CommandGroup {
             List<SnapshotView> all = new ArrayList<>();
             for (CdpCommands.Found found : volumes) {
                 SnapshotOperations.Listing listing =
-                        session().await(operations().snapshots().listInDetail(found.group(), found.volume()));
+                        await(operations().snapshots().listInDetail(found.group(), found.volume()));
                 all.addAll(listing.snapshots());
                 listing.missing().forEach(why -> session().console.err("warning: " + why.text() + "\n"));
             }
@@ -110,8 +111,7 @@ public final class SnapshotCommands extends CommandGroup {
 
         @Override
         protected String render(Object body) {
-            List<SnapshotView> all =
-                    ((List<?>) body).stream().map(SnapshotView.class::cast).toList();
+            List<SnapshotView> all = Render.all(SnapshotView.class, body);
             Table table = new Table("").row("VOLUME", "NAME", "TAKEN (UTC)", "ORIGIN", "ON", "SIZE");
             for (SnapshotView view : all) {
                 table.row(
@@ -128,7 +128,7 @@ public final class SnapshotCommands extends CommandGroup {
                                 "undoes the restore of " + (path.equals("/") ? "the volume" : path.substring(1))));
                 view.mountedAt().ifPresent(point -> table.note("mounted at " + point));
             }
-            return all.isEmpty() ? "" : table.text(session().console.width());
+            return all.isEmpty() ? "" : table.text(width());
         }
     }
 
@@ -149,7 +149,7 @@ public final class SnapshotCommands extends CommandGroup {
                 GroupDefinition definition = known(group);
                 SnapshotRules.newId(
                         name,
-                        session().await(snapshots.list(definition, volume)).snapshots(),
+                        await(snapshots.list(definition, volume)).snapshots(),
                         session().now());
                 return DryRun.of(
                         this,
@@ -161,7 +161,7 @@ public final class SnapshotCommands extends CommandGroup {
                                         : " It is an image of the whole volume on the active appliance."));
             }
             session().console.onDetach("sfo: detached; the snapshot continues. See: sfo snapshot list " + group);
-            return session().await(snapshots.create(group, volume, name, operator()));
+            return await(snapshots.create(group, volume, name, operator()));
         }
     }
 
@@ -186,7 +186,7 @@ public final class SnapshotCommands extends CommandGroup {
     static final class Unmount extends OnSnapshot {
         @Override
         Answer run(SnapshotOperations snapshots, String group, String volume) {
-            return session().await(snapshots.unmount(group, volume, name, operator()));
+            return await(snapshots.unmount(group, volume, name, operator()));
         }
     }
 
@@ -198,12 +198,9 @@ public final class SnapshotCommands extends CommandGroup {
     static final class Abandon extends OnVolume {
         @Override
         Answer run(SnapshotOperations snapshots, String group, String volume) {
-            return session()
-                            .confirmed(
-                                    "Serve " + group + "/" + volume
-                                            + " as it is? Files and LUNs may be a mix of old and new data.",
-                                    yes)
-                    ? session().await(snapshots.abandon(group, volume, operator()))
+            return confirmed("Serve " + group + "/" + volume
+                            + " as it is? Files and LUNs may be a mix of old and new data.")
+                    ? await(snapshots.abandon(group, volume, operator()))
                     : Session.unchanged();
         }
     }
@@ -224,16 +221,13 @@ public final class SnapshotCommands extends CommandGroup {
             if (dryRun.on) {
                 return preview(snapshots, known(group), volume);
             }
-            if (!session()
-                    .confirmed(
-                            "Destroy snapshot " + String.join(", ", names) + " of " + group + "/" + volume
-                                    + "? This cannot be undone.",
-                            yes)) {
+            if (!confirmed("Destroy snapshot " + String.join(", ", names) + " of " + group + "/" + volume
+                    + "? This cannot be undone.")) {
                 return Session.unchanged();
             }
             List<String> done = new ArrayList<>();
             for (String name : names) {
-                Answer answer = session().await(snapshots.destroy(group, volume, name, operator()));
+                Answer answer = await(snapshots.destroy(group, volume, name, operator()));
                 if (answer.exit() != ExitCode.DONE) {
                     return done.isEmpty()
                             ? answer
@@ -249,8 +243,7 @@ public final class SnapshotCommands extends CommandGroup {
         }
 
         private Answer preview(SnapshotOperations snapshots, GroupDefinition group, String volume) {
-            List<SnapshotView> existing =
-                    session().await(snapshots.list(group, volume)).snapshots();
+            List<SnapshotView> existing = await(snapshots.list(group, volume)).snapshots();
             StringBuilder plan = new StringBuilder();
             for (String name : names) {
                 SnapshotView snapshot = SnapshotRules.named(name, existing).stream()

@@ -41,6 +41,54 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static final Set<Kind> OF_AN_ABSENCE =
             Set.of(Kind.MIRROR_DEGRADED, Kind.FAILOVER_NOT_READY, Kind.AUTO_FAILOVER_UNAVAILABLE, Kind.BACKUP_STALE);
 
+    private static final List<Found> FOUND = List.of(
+            new Found(ReasonCode.DRILL_FAILED, Kind.DRILL_FAILED, Severity.WARNING, "a drill of group %s failed"),
+            new Found(
+                    ReasonCode.AUTO_FAILOVER_STOPPED,
+                    Kind.AUTO_FAILOVER_STOPPED,
+                    Severity.CRITICAL,
+                    "automatic failover of group %s has stopped"),
+            new Found(
+                    ReasonCode.AUTO_FAILOVER_UNAVAILABLE,
+                    Kind.AUTO_FAILOVER_UNAVAILABLE,
+                    Severity.WARNING,
+                    "automatic failover of group %s is unavailable"),
+            new Found(
+                    ReasonCode.APPLIANCE_DUPLICATED,
+                    Kind.APPLIANCE_DUPLICATED,
+                    Severity.CRITICAL,
+                    "two machines answer as one appliance of group %s"),
+            new Found(
+                    ReasonCode.RAID_DEGRADED,
+                    Kind.RAID_DEGRADED,
+                    Severity.WARNING,
+                    "the RAID below a volume of group %s is degraded"),
+            new Found(
+                    ReasonCode.LUN_SPACE_AT_RISK,
+                    Kind.VOLUME_FULL,
+                    Severity.WARNING,
+                    "a LUN of group %s can run out of space"),
+            new Found(
+                    ReasonCode.BACKUP_NOT_DELIVERED,
+                    Kind.BACKUP_STALE,
+                    Severity.WARNING,
+                    "no peer has the newest config backup with group %s"),
+            new Found(
+                    ReasonCode.BLOCKS_REPAIRED,
+                    Kind.BLOCKS_REPAIRED,
+                    Severity.WARNING,
+                    "a disk of group %s returned damaged blocks, which were repaired"),
+            new Found(
+                    ReasonCode.BLOCKS_OVERWRITTEN,
+                    Kind.BLOCKS_OVERWRITTEN,
+                    Severity.WARNING,
+                    "the copies of a volume of group %s differed"),
+            new Found(
+                    ReasonCode.FILES_DAMAGED,
+                    Kind.FILES_DAMAGED,
+                    Severity.CRITICAL,
+                    "a volume of group %s has damaged blocks"));
+
     private static final int REASONS_SHOWN = 5;
 
     /**
@@ -74,86 +122,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 alerts.addAll(faults(seen, group));
                 notServed(seen, group).ifPresent(alerts::add);
                 group.mirrors().forEach(mirror -> degraded(group, mirror).ifPresent(alerts::add));
-                found(
-                                group,
-                                ReasonCode.DRILL_FAILED,
-                                Kind.DRILL_FAILED,
-                                Severity.WARNING,
-                                "a drill of group %s failed",
-                                "sfo drill")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.AUTO_FAILOVER_STOPPED,
-                                Kind.AUTO_FAILOVER_STOPPED,
-                                Severity.CRITICAL,
-                                "automatic failover of group %s has stopped",
-                                "sfo status")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.AUTO_FAILOVER_UNAVAILABLE,
-                                Kind.AUTO_FAILOVER_UNAVAILABLE,
-                                Severity.WARNING,
-                                "automatic failover of group %s is unavailable",
-                                "sfo status")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.APPLIANCE_DUPLICATED,
-                                Kind.APPLIANCE_DUPLICATED,
-                                Severity.CRITICAL,
-                                "two machines answer as one appliance of group %s",
-                                "sfo status")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.RAID_DEGRADED,
-                                Kind.RAID_DEGRADED,
-                                Severity.WARNING,
-                                "the RAID below a volume of group %s is degraded",
-                                "sfo status")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.LUN_SPACE_AT_RISK,
-                                Kind.VOLUME_FULL,
-                                Severity.WARNING,
-                                "a LUN of group %s can run out of space",
-                                "sfo status")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.BACKUP_NOT_DELIVERED,
-                                Kind.BACKUP_STALE,
-                                Severity.WARNING,
-                                "no peer has the newest config backup with group %s",
-                                "sfo status")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.BLOCKS_REPAIRED,
-                                Kind.BLOCKS_REPAIRED,
-                                Severity.WARNING,
-                                "a disk of group %s returned damaged blocks, which were repaired",
-                                "sfo status")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.BLOCKS_OVERWRITTEN,
-                                Kind.BLOCKS_OVERWRITTEN,
-                                Severity.WARNING,
-                                "the copies of a volume of group %s differed",
-                                "sfo status")
-                        .ifPresent(alerts::add);
-                found(
-                                group,
-                                ReasonCode.FILES_DAMAGED,
-                                Kind.FILES_DAMAGED,
-                                Severity.CRITICAL,
-                                "a volume of group %s has damaged blocks",
-                                "sfo status")
-                        .ifPresent(alerts::add);
+                FOUND.forEach(rule -> rule.alert(group).ifPresent(alerts::add));
                 if (isStandby(seen, group)
                         && !group.definition().isSpare(seen.status().appliance())) {
                     notReady(seen, group).ifPresent(alerts::add);
@@ -251,19 +220,21 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 .orElse("sfo status " + group.definition().name());
     }
 
-    /** The alert for the findings with this code, if the group's status has any. */
-    private static Optional<Alert> found(
-            Views.GroupView group, ReasonCode code, Kind kind, Severity severity, String summary, String command) {
-        String name = group.definition().name();
-        return Optional.of(group.reasons().stream().filter(code::isOf).toList())
-                .filter(reasons -> !reasons.isEmpty())
-                .map(reasons -> new Alert(
-                        kind,
-                        name,
-                        severity,
-                        summary.replace("%s", name),
-                        explained(reasons).strip(),
-                        command + " " + name));
+    /** Raises an alert if the group's status has findings with this code. */
+    private record Found(ReasonCode code, Kind kind, Severity severity, String summary) {
+        Optional<Alert> alert(Views.GroupView group) {
+            String name = group.definition().name();
+            String command = kind == Kind.DRILL_FAILED ? "sfo drill " : "sfo status ";
+            return Optional.of(group.reasons().stream().filter(code::isOf).toList())
+                    .filter(reasons -> !reasons.isEmpty())
+                    .map(reasons -> new Alert(
+                            kind,
+                            name,
+                            severity,
+                            summary.replace("%s", name),
+                            explained(reasons).strip(),
+                            command + name));
+        }
     }
 
     private static boolean isStandby(Observation seen, Views.GroupView group) {

@@ -197,14 +197,13 @@ public final class BackupRules {
      * <ul>
      *   <li>the newest {@code keep} valid backups, where only the last of a run with equal content counts;
      *   <li>the newest valid backup of each epoch;
-     *   <li>the backups that open sagas use;
      *   <li>the newest {@code keep} damaged backups, for diagnosis.
      * </ul>
      */
-    public static Set<BackupRef> expired(Collection<Kept> kept, Set<BackupRef> inUse, int keep) {
+    public static Set<BackupRef> expired(Collection<Kept> kept, int keep) {
         List<Kept> newestFirst =
                 kept.stream().sorted(Comparator.comparing(Kept::ref).reversed()).toList();
-        Set<BackupRef> stay = new HashSet<>(inUse);
+        Set<BackupRef> stay = new HashSet<>();
         Set<Long> lineages = new HashSet<>();
         String previous = "";
         int good = 0;

@@ -45,28 +45,26 @@ public final class DefinitionRules {
     public static List<String> flaws(GroupDefinition group, List<Views.SurveyView> surveys) {
         List<String> flaws = new ArrayList<>();
         for (String member : group.members()) {
-            surveys.stream()
-                    .filter(s -> s.appliance().equals(member))
-                    .findFirst()
-                    .ifPresentOrElse(s -> flaws.addAll(flaws(group, s)), () -> silent(member, surveys, flaws));
+            checkMember(group, member, surveys, flaws);
         }
         group.witnesses().forEach(witness -> silent(witness, surveys, flaws));
         surveys.forEach(survey -> checkKnowsVoters(group, survey, flaws));
-        if (!group.witnesses().isEmpty()) {
-            surveys.forEach(survey -> checkVersion(survey, flaws));
-        }
+        Prerequisites.tooOld(surveys.stream()
+                        .filter(survey -> group.witnesses().contains(survey.appliance()))
+                        .toList())
+                .forEach(reason -> flaws.add(withRemedy(reason)));
+
         return flaws;
     }
 
-    /** Rejects an agent that reports no peers. It is too old to count the votes of witnesses. */
-    private static void checkVersion(Views.SurveyView survey, List<String> flaws) {
-        if (survey.peers().isEmpty()) {
-            flaws.add("the agent on " + survey.appliance() + " is too old for these quorum settings; upgrade it first");
-        }
+    private static void checkMember(
+            GroupDefinition group, String member, List<Views.SurveyView> surveys, List<String> flaws) {
+        Views.SurveyView.of(member, surveys)
+                .ifPresentOrElse(s -> flaws.addAll(flaws(group, s)), () -> silent(member, surveys, flaws));
     }
 
     private static void silent(String appliance, List<Views.SurveyView> surveys, List<String> flaws) {
-        if (surveys.stream().noneMatch(s -> s.appliance().equals(appliance))) {
+        if (Views.SurveyView.of(appliance, surveys).isEmpty()) {
             flaws.add(appliance + " is not responding; check that its agent is running");
         }
     }
@@ -192,9 +190,7 @@ public final class DefinitionRules {
             throw new Invalid("interface", slot, "one of " + slots(d));
         }
         List<FailoverInterface> interfaces = d.interfaces().stream()
-                .map(i -> i.slot().equals(slot)
-                        ? new FailoverInterface(i.slot(), i.addresses(), mac, i.gateways(), i.routes(), i.nics())
-                        : i)
+                .map(i -> i.slot().equals(slot) ? i.withMac(mac) : i)
                 .toList();
         return d.withInterfaces(interfaces);
     }
@@ -239,7 +235,6 @@ public final class DefinitionRules {
                 .filter(witness -> !before.hasVoter(witness))
                 .forEach(witness -> silent(witness, surveys, flaws));
         for (Views.SurveyView survey : surveys) {
-            checkVersion(survey, flaws);
             Prerequisites.toVote(after, survey).ifPresent(reason -> flaws.add(withRemedy(reason)));
             if (after.members().contains(survey.appliance()) && after.lease().isPresent()) {
                 Prerequisites.missing(survey, DefinitionRules::isForLease, Reason.Weight.BLOCKS)
@@ -392,13 +387,9 @@ public final class DefinitionRules {
         List<String> flaws = new ArrayList<>();
         for (String member : after.members()) {
             if (!before.members().contains(member)) {
-                surveys.stream()
-                        .filter(s -> s.appliance().equals(member))
-                        .findFirst()
-                        .ifPresentOrElse(s -> flaws.addAll(flaws(after, s)), () -> silent(member, surveys, flaws));
+                checkMember(after, member, surveys, flaws);
             }
         }
-        surveys.forEach(survey -> checkVersion(survey, flaws));
         surveys.stream()
                 .filter(survey -> before.members().contains(survey.appliance())
                         || !after.members().contains(survey.appliance()))

@@ -14,8 +14,7 @@ public final class ExistingDataRules {
 
     /** @param surveys the surveys of the appliances that answered, including their storage */
     public static Optional<Reason> against(String peer, String group, String volume, List<SurveyView> surveys) {
-        Optional<SurveyView> survey =
-                surveys.stream().filter(each -> each.appliance().equals(peer)).findFirst();
+        Optional<SurveyView> survey = SurveyView.of(peer, surveys);
         Optional<StorageView> mirrors = survey.stream()
                 .flatMap(each -> each.storage().stream())
                 .filter(kind ->

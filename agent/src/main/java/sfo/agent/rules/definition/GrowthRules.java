@@ -124,7 +124,7 @@ public final class GrowthRules {
     public static List<Reason> members(GroupDefinition group, List<Views.SurveyView> surveys) {
         List<Reason> reasons = new ArrayList<>(Prerequisites.tooOld(surveys));
         for (String member : group.members()) {
-            if (surveys.stream().noneMatch(survey -> survey.appliance().equals(member))) {
+            if (Views.SurveyView.of(member, surveys).isEmpty()) {
                 reasons.add(
                         ReasonCode.MEMBER_SILENT.blocks(member + " is not responding", "start the agent on " + member));
             }

@@ -103,8 +103,7 @@ public final class InterfaceRules {
         FailoverInterface is = slot(after, slot);
         List<Reason> reasons = new ArrayList<>();
         for (String member : after.members()) {
-            Optional<SurveyView> survey =
-                    surveys.stream().filter(s -> s.appliance().equals(member)).findFirst();
+            Optional<SurveyView> survey = SurveyView.of(member, surveys);
             if (survey.isEmpty()) {
                 active.ifPresent(serving -> reasons.add(silent(member)));
             } else {

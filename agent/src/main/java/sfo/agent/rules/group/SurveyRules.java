@@ -69,8 +69,7 @@ public final class SurveyRules {
         // and one of them may have just failed.
         asked.stream()
                 .filter(member -> active || member.equals(self))
-                .filter(member ->
-                        surveys.stream().noneMatch(survey -> survey.appliance().equals(member)))
+                .filter(member -> SurveyView.of(member, surveys).isEmpty())
                 .forEach(member -> reasons.add(HostRules.incomplete(member, "its agent did not respond in time")));
         if (active) {
             VoterRules.againstFailover(known, self).ifPresent(reasons::add);

@@ -1,5 +1,6 @@
 package sfo.agent.rules.readiness;
 
+import java.lang.module.ModuleDescriptor.Version;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -147,9 +148,15 @@ public final class Prerequisites {
 
     /** The same for the status, from the version with which an agent answers. */
     public static Optional<Reason> tooOld(String appliance, String version) {
-        return version.matches("0\\.[0-3]\\..*")
+        return isBeforePreviousRelease(version)
                 ? Optional.of(tooOld(appliance).withWeight(Weight.WARNS))
                 : Optional.empty();
+    }
+
+    /** A version that does not begin with a number, as a build outside Maven has, counts as current. */
+    private static boolean isBeforePreviousRelease(String version) {
+        return version.matches("\\d+\\.[\\w.-]*\\w")
+                && Version.parse(version.split("-", 2)[0]).compareTo(Version.parse(Feature.PREVIOUS_RELEASE)) < 0;
     }
 
     private static Reason tooOld(String appliance) {

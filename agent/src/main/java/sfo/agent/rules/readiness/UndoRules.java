@@ -14,6 +14,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
@@ -126,16 +127,14 @@ public final class UndoRules {
             if (!member.equals(self) && !heard.contains(member)) {
                 boolean replaceable =
                         group.members().size() > 2 && group.standbyOf(self).equals(Optional.of(member));
-                reasons.add(SpareRules.weighed(
-                        group,
-                        member,
-                        ReasonCode.MEMBER_SILENT.blocks(
-                                "appliance " + member + " is not responding",
-                                "if its agent is stopped, on " + member + ", run: systemctl start sfo-agent"
-                                        + (replaceable
-                                                ? "; to mirror to a spare instead, run: sfo group set " + group.name()
-                                                        + " --replica APPLIANCE"
-                                                : ""))));
+                Reason silent = ReasonCode.MEMBER_SILENT.blocks(
+                        "appliance " + member + " is not responding",
+                        "if its agent is stopped, on " + member + ", run: systemctl start sfo-agent"
+                                + (replaceable
+                                        ? "; to mirror to a spare instead, run: sfo group set " + group.name()
+                                                + " --replica APPLIANCE"
+                                        : ""));
+                reasons.add(SpareRules.weighed(group, member, silent.about(ResourceNames.appliance(member))));
             }
         }
         for (String witness : group.witnesses()) {

@@ -63,8 +63,7 @@ public final class VoteRules {
         return ReasonCode.AUTO_FAILOVER_UNAVAILABLE.warns(
                 "no automatic failover starts, because the group does not use the replica vote",
                 "the vote needs "
-                        + against(group)
-                                .orElse("a majority of the voters to respond, and version 0.2.0 or later on each")
+                        + against(group).orElse("a majority of the voters to respond")
                         + "; to check the voters, run: sfo members");
     }
 
@@ -124,6 +123,6 @@ public final class VoteRules {
     public static String describe(GroupDefinition group, ReplicaRecord record) {
         return decides(group, record)
                 ? "vote: a majority records an outdated replica before writes continue without it"
-                : "timing: the vote needs " + against(group).orElse("version 0.2.0 or later on every voter");
+                : "timing: the vote needs " + against(group).orElse("every voter to respond");
     }
 }

@@ -1,7 +1,5 @@
 package sfo.agent.rules.saga;
 
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import sfo.protocol.model.FailoverInterface;
@@ -26,10 +24,9 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
                         .map(old -> !isSame(old.resource(), step.resource()))
                         .orElse(!isMirrorOf(step.resource(), from)))
                 .toList();
-        List<Step> revert = new ArrayList<>(from.steps().stream()
+        List<Step> revert = from.steps().reversed().stream()
                 .filter(step -> to.step(step.id()).isEmpty() && !isMirrorOf(step.resource(), to))
-                .toList());
-        Collections.reverse(revert);
+                .toList();
         return new Adjustment(apply, revert);
     }
 
@@ -51,24 +48,25 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
      * connections is ignored, because running the step again would reset current clients.
      */
     private static boolean isSame(Resource old, Resource now) {
-        if (old instanceof OpenInterface was && now instanceof OpenInterface is) {
-            return isSameOn(is.appliance(), was.definition(), is.definition())
-                    && was.appliance().equals(is.appliance());
-        }
-        if (old instanceof Resource.ClosedInterface was && now instanceof Resource.ClosedInterface is) {
-            return isSameOn(is.appliance(), was.definition(), is.definition());
-        }
-        if (old instanceof Resource.FreeAddress was && now instanceof Resource.FreeAddress is) {
-            return isSameOn(is.appliance(), was.definition(), is.definition());
-        }
-        if (old instanceof Resource.RaisedInterface was && now instanceof Resource.RaisedInterface is) {
-            return isSameOn(is.appliance(), was.definition(), is.definition());
-        }
-        if (old instanceof PrimaryVolume was && now instanceof PrimaryVolume is) {
-            return was.equals(is.withGuard(was.guarded())
-                    .withLossAccepted(was.lossAccepted())); // These flags matter only during the promotion.
-        }
-        return old.equals(now);
+        return switch (now) {
+            case OpenInterface is
+            when old instanceof OpenInterface was ->
+                isSameOn(is.appliance(), was.definition(), is.definition())
+                        && was.appliance().equals(is.appliance());
+            case Resource.ClosedInterface is
+            when old instanceof Resource.ClosedInterface was ->
+                isSameOn(is.appliance(), was.definition(), is.definition());
+            case Resource.FreeAddress is
+            when old instanceof Resource.FreeAddress was -> isSameOn(is.appliance(), was.definition(), is.definition());
+            case Resource.RaisedInterface is
+            when old instanceof Resource.RaisedInterface was ->
+                isSameOn(is.appliance(), was.definition(), is.definition());
+            // These flags matter only during the promotion.
+            case PrimaryVolume is
+            when old instanceof PrimaryVolume was ->
+                was.equals(is.withGuard(was.guarded()).withLossAccepted(was.lossAccepted()));
+            default -> old.equals(now);
+        };
     }
 
     /**

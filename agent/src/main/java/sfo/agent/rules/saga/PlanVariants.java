@@ -49,13 +49,13 @@ public final class PlanVariants {
                         : resource);
     }
 
-    private static Plan changed(Plan plan, UnaryOperator<Resource> change) {
-        return with(plan, plan.steps().stream().map(step -> copy(step, change.apply(step.resource()), step.after())));
+    static Plan changed(Plan plan, UnaryOperator<Resource> change) {
+        return plan.with(plan.steps().stream().map(step -> step.with(change.apply(step.resource()))));
     }
 
     /** The plan that checks and repairs the file systems of these volumes before it mounts them. */
     public static Plan checking(Plan plan, List<String> volumes) {
-        return with(plan, plan.steps().stream().flatMap(step -> {
+        return plan.with(plan.steps().stream().flatMap(step -> {
             if (!(step.resource() instanceof Resource.MountedVolume mount)
                     || !volumes.contains(mount.volume().name())
                     || mount.volume().bySnapshots()) {
@@ -63,15 +63,7 @@ public final class PlanVariants {
             }
             Step check = Planner.check(mount.group(), mount.volume(), step.after());
             boolean alreadyChecked = step.after().contains(check.id());
-            return alreadyChecked ? Stream.of(step) : Stream.of(check, copy(step, mount, List.of(check.id())));
+            return alreadyChecked ? Stream.of(step) : Stream.of(check, step.withAfter(List.of(check.id())));
         }));
-    }
-
-    private static Step copy(Step step, Resource resource, List<String> after) {
-        return new Step(step.id(), step.phase(), resource, after, step.limitMillis(), step.essential());
-    }
-
-    private static Plan with(Plan plan, Stream<Step> steps) {
-        return new Plan(plan.group(), plan.appliance(), plan.from(), steps.toList());
     }
 }

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.readiness.MixedShares;
@@ -145,19 +146,12 @@ public final class Planner {
      * appliance's writes.
      */
     public static Plan guarded(Plan plan) {
-        List<Step> steps = plan.steps().stream()
-                .map(step -> step.resource() instanceof Resource.PrimaryVolume primary
+        return PlanVariants.changed(
+                plan,
+                resource -> resource instanceof Resource.PrimaryVolume primary
                                 && primary.volume().shared().isPresent()
-                        ? new Step(
-                                step.id(),
-                                step.phase(),
-                                primary.withGuard(true),
-                                step.after(),
-                                step.limitMillis(),
-                                step.essential())
-                        : step)
-                .toList();
-        return new Plan(plan.group(), plan.appliance(), plan.from(), steps);
+                        ? primary.withGuard(true)
+                        : resource);
     }
 
     /** Adds a volume's steps, and returns the id of the last. */
@@ -324,17 +318,11 @@ public final class Planner {
      */
     private static FailoverInterface made(Input in, FailoverInterface slot) {
         boolean first = slot.slot().equals(in.group().interfaces().get(0).slot());
-        return first ? in.mac().map(mac -> given(slot, mac)).orElse(slot) : slot;
-    }
-
-    private static FailoverInterface given(FailoverInterface slot, Mac mac) {
-        return new FailoverInterface(
-                slot.slot(),
-                slot.addresses(),
-                new MacChoice(MacChoice.Kind.GIVEN, Optional.of(mac)),
-                slot.gateways(),
-                slot.routes(),
-                slot.nics());
+        return first
+                ? in.mac()
+                        .map(mac -> slot.withMac(new MacChoice(MacChoice.Kind.GIVEN, Optional.of(mac))))
+                        .orElse(slot)
+                : slot;
     }
 
     private static String add(
@@ -359,25 +347,14 @@ public final class Planner {
         if (plan.steps().stream().noneMatch(Planner::isMirror)) {
             return plan;
         }
-        List<Step> steps = plan.steps().stream()
+        Function<String, List<String>> bypassed =
+                id -> plan.step(id).filter(Planner::isMirror).map(Step::after).orElse(List.of(id));
+        return plan.with(plan.steps().stream()
                 .filter(step -> !isMirror(step))
-                .map(step ->
-                        new Step(
-                                step.id(),
-                                step.phase(),
-                                step.resource(),
-                                step.after().stream()
-                                        .flatMap(id -> plan
-                                                .step(id)
-                                                .filter(Planner::isMirror)
-                                                .map(Step::after)
-                                                .orElse(List.of(id))
-                                                .stream())
-                                        .toList(),
-                                step.limitMillis(),
-                                step.essential()))
-                .toList();
-        return new Plan(plan.group(), plan.appliance(), plan.from(), steps);
+                .map(step -> step.withAfter(step.after().stream()
+                        .map(bypassed)
+                        .flatMap(List::stream)
+                        .toList())));
     }
 
     private static boolean isMirror(Step step) {

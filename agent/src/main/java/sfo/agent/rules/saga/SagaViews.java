@@ -56,12 +56,10 @@ public final class SagaViews {
                 "checkpoint of " + opened.saga(), new Views.CheckpointView(opened.saga(), opened.at(), facts));
     }
 
-    /** @param back whether an undo failed and this saga serves the group again */
-    public static Answer answer(SagaState state, boolean back, long millis) {
-        return answer(state, back, millis, "undo");
-    }
-
-    /** @param word the command that failed, if {@code back} */
+    /**
+     * @param back whether an undo failed and this saga serves the group again
+     * @param word the command that failed, if {@code back}
+     */
     public static Answer answer(SagaState state, boolean back, long millis, String word) {
         SagaEvent.Opened opened = state.opened().orElseThrow();
         SagaEvent.Ended ended = state.ended().orElseThrow();

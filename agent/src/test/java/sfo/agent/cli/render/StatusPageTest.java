@@ -114,6 +114,15 @@ class StatusPageTest {
     }
 
     @Test
+    void aSilentMemberIsKnownByTheResourceOfItsReason() {
+        Reason silent = new Reason("MEMBER-SILENT", Reason.Weight.BLOCKS, "in other words", "");
+        assertThat(text(status("a", Sync.REPLICATING, "", silent.about("appliance:b"))))
+                .contains("b not responding");
+        assertThat(text(status("a", Sync.REPLICATING, "", silent.about("appliance:c"))))
+                .doesNotContain("not responding");
+    }
+
+    @Test
     void aMissingBackupIsDistinguishedFromAnUnknownOne() {
         Views.StatusView status = status("b", Sync.REPLICATING, "");
         assertThat(new StatusPage(status, Optional.of(List.of(FakeOperations.backup(16))), List.of(), false, NOW)

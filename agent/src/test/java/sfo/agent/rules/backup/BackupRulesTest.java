@@ -50,20 +50,15 @@ class BackupRulesTest {
     void neverExpiresANeededBackup(long seed) {
         Random random = new Random(seed);
         List<Kept> kept = history(random);
-        Set<BackupRef> inUse = kept.stream()
-                .map(Kept::ref)
-                .filter(r -> random.nextInt(10) == 0)
-                .collect(Collectors.toSet());
         int keep = 1 + random.nextInt(5);
-        Set<BackupRef> gone = BackupRules.expired(kept, inUse, keep);
+        Set<BackupRef> gone = BackupRules.expired(kept, keep);
 
         List<Kept> left = kept.stream().filter(k -> !gone.contains(k.ref())).toList();
-        assertThat(gone).allSatisfy(r -> assertThat(inUse).doesNotContain(r));
         assertThat(BackupRules.newestGood(left)).isEqualTo(BackupRules.newestGood(kept));
         Set<Long> lineages = epochs(kept);
         assertThat(epochs(left)).isEqualTo(lineages);
-        assertThat(left.stream().filter(Kept::good).count()).isLessThanOrEqualTo(keep + lineages.size() + inUse.size());
-        assertThat(BackupRules.expired(left, inUse, keep)).isEmpty();
+        assertThat(left.stream().filter(Kept::good).count()).isLessThanOrEqualTo(keep + lineages.size());
+        assertThat(BackupRules.expired(left, keep)).isEmpty();
         String previous = "";
         int contents = 0;
         for (Kept k : kept.stream().filter(Kept::good).toList()) {
@@ -71,7 +66,7 @@ class BackupRulesTest {
             previous = k.sha256();
         }
         assertThat(left.stream().filter(Kept::good).count()).isGreaterThanOrEqualTo(Math.min(keep, contents));
-        if (kept.size() > 2 * keep + lineages.size() + inUse.size()) {
+        if (kept.size() > 2 * keep + lineages.size()) {
             assertThat(gone).isNotEmpty();
         }
     }
@@ -292,10 +287,8 @@ class BackupRulesTest {
                 kept(new BackupRef("a", 1, 5), "", false, Set.of()),
                 kept(new BackupRef("a", 1, 6), "", false, Set.of()),
                 kept(new BackupRef("a", 1, 7), "z", true, Set.of()));
-        assertThat(BackupRules.expired(kept, Set.of(), 2)).containsExactlyInAnyOrder(sequences(1, 2, 4));
-        assertThat(BackupRules.expired(kept, Set.of(), 3)).containsExactlyInAnyOrder(sequences(2));
-        assertThat(BackupRules.expired(kept, Set.of(new BackupRef("a", 1, 2)), 3))
-                .isEmpty();
+        assertThat(BackupRules.expired(kept, 2)).containsExactlyInAnyOrder(sequences(1, 2, 4));
+        assertThat(BackupRules.expired(kept, 3)).containsExactlyInAnyOrder(sequences(2));
     }
 
     private static BackupRef[] sequences(int... all) {

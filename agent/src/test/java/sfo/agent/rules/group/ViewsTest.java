@@ -39,18 +39,18 @@ class ViewsTest {
 
     @Test
     void mapsSagaOutcomesToExitCodes() {
-        Answer done = SagaViews.answer(ended(RUNNING, Outcome.DONE), false, 812);
+        Answer done = SagaViews.answer(ended(RUNNING, Outcome.DONE), false, 812, "undo");
         assertThat(done.exit()).isEqualTo(ExitCode.DONE);
         assertThat(done.text()).isEqualTo("b serves group files after 812 ms");
 
         SagaState back = RUNNING.apply(new SagaEvent.TurnedBack(3, "one: no carrier", NOON));
-        Answer rolledBack = SagaViews.answer(ended(back, Outcome.UNDONE), false, 1);
+        Answer rolledBack = SagaViews.answer(ended(back, Outcome.UNDONE), false, 1, "undo");
         assertThat(rolledBack.exit()).isEqualTo(ExitCode.ROLLED_BACK);
         assertThat(rolledBack.text()).contains("rolled back", "one: no carrier");
 
         SagaState stuck = back.apply(
                 new SagaEvent.Ended(4, Outcome.NEEDS_ATTENTION, List.of("mount /x: busy", "volume tank: kept"), NOON));
-        Answer attention = SagaViews.answer(stuck, false, 1);
+        Answer attention = SagaViews.answer(stuck, false, 1, "undo");
         assertThat(attention.exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         assertThat(attention.text()).contains("mount /x: busy; volume tank: kept", "sfo resolve files");
     }
@@ -61,15 +61,16 @@ class ViewsTest {
                 RUNNING.apply(Make.undoRequested(3, "a", "root", "", NOON))
                         .apply(new SagaEvent.TurnedBack(4, "undo", NOON)),
                 Outcome.UNDONE);
-        assertThat(SagaViews.answer(undone, false, 5).exit()).isEqualTo(ExitCode.DONE);
-        assertThat(SagaViews.answer(undone, false, 5).text()).startsWith("a serves group files again");
-        Answer again = SagaViews.answer(ended(checkpointed(opened(Kind.RESUME, step("one"))), Outcome.DONE), true, 5);
+        assertThat(SagaViews.answer(undone, false, 5, "undo").exit()).isEqualTo(ExitCode.DONE);
+        assertThat(SagaViews.answer(undone, false, 5, "undo").text()).startsWith("a serves group files again");
+        Answer again =
+                SagaViews.answer(ended(checkpointed(opened(Kind.RESUME, step("one"))), Outcome.DONE), true, 5, "undo");
         assertThat(again.exit()).isEqualTo(ExitCode.ROLLED_BACK);
         assertThat(again.text()).isEqualTo("the undo failed; b serves group files again");
         SagaState neither = ended(
                 checkpointed(opened(Kind.RESUME, step("one"))).apply(new SagaEvent.TurnedBack(3, "busy", NOON)),
                 Outcome.UNDONE);
-        assertThat(SagaViews.answer(neither, true, 5).exit())
+        assertThat(SagaViews.answer(neither, true, 5, "undo").exit())
                 .as("nobody serves")
                 .isEqualTo(ExitCode.NEEDS_ATTENTION);
     }
@@ -195,15 +196,18 @@ class ViewsTest {
                         .state())
                 .isEqualTo("ROLLING_BACK");
         for (Answer answer : List.of(
-                SagaViews.answer(stuck, false, 1),
-                SagaViews.answer(ended(RUNNING, Outcome.DONE), false, 1),
-                SagaViews.answer(ended(RUNNING, Outcome.DONE), true, 1),
+                SagaViews.answer(stuck, false, 1, "undo"),
+                SagaViews.answer(ended(RUNNING, Outcome.DONE), false, 1, "undo"),
+                SagaViews.answer(ended(RUNNING, Outcome.DONE), true, 1, "undo"),
                 SagaViews.answer(
-                        ended(RUNNING.apply(new SagaEvent.TurnedBack(3, "no", NOON)), Outcome.UNDONE), false, 1))) {
+                        ended(RUNNING.apply(new SagaEvent.TurnedBack(3, "no", NOON)), Outcome.UNDONE),
+                        false,
+                        1,
+                        "undo"))) {
             assertThat(answer.body()).containsInstanceOf(Views.SagaView.class);
             assertThat(answer.reasons()).isEmpty();
         }
-        assertThat(SagaViews.answer(stuck, false, 1).text())
+        assertThat(SagaViews.answer(stuck, false, 1, "undo").text())
                 .isEqualTo("group files needs attention: mount /x: busy; fix the cause, then run: sfo resolve files");
     }
 

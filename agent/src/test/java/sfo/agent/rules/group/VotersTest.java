@@ -157,8 +157,9 @@ class VotersTest {
                 .satisfiesExactly(Says.text("add w to sfo.peers", "settings of b"));
         assertThat(DefinitionRules.flaws(pair("w"), List.of(a, survey("b", false, "a", "w"))))
                 .satisfiesExactly(Says.text("w is not responding"));
-        assertThat(DefinitionRules.flaws(pair("w"), List.of(a, survey("b", false), w)))
-                .satisfiesExactly(Says.text("agent on b", "upgrade"));
+        var old = new Views.SurveyView("w", List.of(), List.of(), true, List.of("a", "b"), List.of(), List.of());
+        assertThat(DefinitionRules.flaws(pair("w"), List.of(a, survey("b", false, "a", "w"), old)))
+                .satisfiesExactly(Says.text("agent on w", "upgrade"));
         assertThat(DefinitionRules.flaws(pair(""), List.of(a, survey("b", true, "a"))))
                 .satisfiesExactly(Says.text("b is a witness", "--witness"));
         assertThat(DefinitionRules.flawsOfTerms(pair(""), pair("> w"), List.of(a, b, w)))
@@ -178,8 +179,8 @@ class VotersTest {
                         pair("w"), pair("w >"), List.of(survey("a", false, "b"), survey("b", false, "a"))))
                 .as("nor be in anybody's settings still")
                 .isEmpty();
-        assertThat(DefinitionRules.flawsOfTerms(pair(""), pair("> w"), List.of(a, survey("b", false), w)))
-                .satisfiesExactly(Says.text("agent on b", "upgrade"));
+        assertThat(DefinitionRules.flawsOfTerms(pair(""), pair("> w"), List.of(a, survey("b", false, "a", "w"), old)))
+                .satisfiesExactly(Says.text("agent on w", "upgrade"));
         assertThat(DefinitionRules.flawsOfTerms(
                         pair(""), Sample.group().towards(terms("", 5)), List.of(survey("a", false, "b"))))
                 .containsExactly("a lacks nft (on a, run: sfo plugin list)");

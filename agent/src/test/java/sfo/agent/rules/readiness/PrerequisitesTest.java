@@ -124,6 +124,9 @@ class PrerequisitesTest {
                 .isEmpty();
         assertThat(Prerequisites.tooOld("b", "0.4.0")).isEmpty();
         assertThat(Prerequisites.tooOld("b", "0.10.0")).isEmpty();
+        assertThat(Prerequisites.tooOld("b", "0.4.0-SNAPSHOT")).isEmpty();
+        assertThat(Prerequisites.tooOld("b", "unpackaged")).isEmpty();
+        assertThat(Prerequisites.tooOld("b", "0.3.9-SNAPSHOT")).isPresent();
 
         SurveyView earlier = withFeatures(Feature.BASELINE.subList(0, 25));
         for (List<Reason> reasons : List.of(

@@ -87,6 +87,23 @@ public final class GroupAccess {
                         List.of()));
     }
 
+    /** Runs {@code next} unless the group's resources cannot be changed on this appliance now. */
+    public CompletionStage<Answer> ifActive(String group, Function<GroupViews.Known, CompletionStage<Answer>> next) {
+        return snapshot(group)
+                .thenCompose(known -> notNow(group, known)
+                        .<CompletionStage<Answer>>map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> next.apply(known)));
+    }
+
+    /** The definitions of the groups that have not been destroyed. */
+    public CompletionStage<List<GroupDefinition>> definitions() {
+        return snapshots()
+                .thenApply(groups -> groups.stream()
+                        .filter(known -> !known.state().destroyed())
+                        .flatMap(known -> known.state().definition().stream())
+                        .toList());
+    }
+
     public CompletionStage<List<Views.MemberView>> members() {
         return agent.members().exceptionally(restarting -> List.of());
     }
@@ -225,11 +242,7 @@ public final class GroupAccess {
             String group,
             UnaryOperator<GroupDefinition> change,
             Function<GroupDefinition, CompletionStage<Answer>> next) {
-        return snapshot(group).thenCompose(s -> {
-            Optional<Answer> refused = notNow(group, s);
-            if (refused.isPresent()) {
-                return CompletableFuture.completedFuture(refused.get());
-            }
+        return ifActive(group, s -> {
             GroupDefinition now = s.state().definition().orElseThrow();
             GroupDefinition then;
             try {

@@ -1,8 +1,6 @@
 package sfo.agent.operations.local.access;
 
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.LoggerFactory;
 import sfo.agent.group.GroupsPart;
@@ -22,11 +20,7 @@ public interface HostAction {
     /** Refuses unless the group is served here and no operation is in progress. */
     static CompletionStage<Answer> run(
             GroupsPart part, GroupAccess access, String group, Requests.Operator by, HostAction action) {
-        return access.snapshot(group).thenCompose(known -> {
-            Optional<Answer> refused = access.notNow(group, known);
-            if (refused.isPresent()) {
-                return CompletableFuture.completedFuture(refused.get());
-            }
+        return access.ifActive(group, known -> {
             return part.runner().waiting(() -> {
                 try {
                     String outcome = action.perform(known.state().definition().orElseThrow());

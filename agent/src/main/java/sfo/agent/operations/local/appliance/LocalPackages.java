@@ -91,11 +91,7 @@ public final class LocalPackages implements PackageOperations {
                         running.release();
                     }
                 },
-                task -> {
-                    Thread thread = new Thread(task, "packages");
-                    thread.setDaemon(true);
-                    thread.start();
-                });
+                Thread.ofPlatform().daemon().name("packages")::start);
     }
 
     private Answer plan(Apt apt, Action action, String plugin) {

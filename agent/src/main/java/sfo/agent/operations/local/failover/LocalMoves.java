@@ -79,11 +79,9 @@ public final class LocalMoves implements MoveOperations {
                                 group, acceptLoss ? Planned.Kind.REPLICA_OVERWRITE : Planned.Kind.REPLICA, to, false),
                         by,
                         progress)
-                .thenCompose(answer -> answer.exit() == ExitCode.DONE
-                        ? redundancy(group, to, begun)
-                                .thenApply(text ->
-                                        Answer.done(answer.text() + ". " + text).besides(answer.reasons()))
-                        : completedFuture(answer));
+                .thenCompose(answer -> answer.ifDone(() -> redundancy(group, to, begun)
+                        .thenApply(
+                                text -> Answer.done(answer.text() + ". " + text).besides(answer.reasons()))));
     }
 
     private CompletionStage<String> redundancy(String group, String standby, long begun) {
@@ -161,9 +159,7 @@ public final class LocalMoves implements MoveOperations {
                 .thenCombine(access.members(), (surveys, members) -> {
                     List<Reason> reasons = new ArrayList<>(Prerequisites.tooOld(surveys));
                     if (receives) {
-                        Optional<SurveyView> destination = surveys.stream()
-                                .filter(survey -> survey.appliance().equals(to))
-                                .findFirst();
+                        Optional<SurveyView> destination = SurveyView.of(to, surveys);
                         reasons.addAll(destination
                                 .map(survey -> SurveyRules.forHandover(group, survey))
                                 .orElseGet(() -> List.of(MoveRules.destinationSilent(to, group.name()))));

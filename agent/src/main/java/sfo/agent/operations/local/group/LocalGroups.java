@@ -49,11 +49,7 @@ public final class LocalGroups implements GroupOperations {
 
     @Override
     public CompletionStage<Answer> createGroup(GroupDefinition group, Operator by, Consumer<Progress> progress) {
-        return access.snapshots().thenCompose(all -> {
-            List<GroupDefinition> existing = all.stream()
-                    .filter(known -> !known.state().destroyed())
-                    .flatMap(known -> known.state().definition().stream())
-                    .toList();
+        return access.definitions().thenCompose(existing -> {
             GroupDefinition marked = MaintenanceRules.inherited(group, existing);
             List<Reason> barred = MaintenanceRules.barred(marked, marked.home());
             return barred.isEmpty()

@@ -1,7 +1,6 @@
 package sfo.agent.operations.local.group;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -30,11 +29,7 @@ public final class MemberChanges {
     }
 
     CompletionStage<Answer> change(Requests.MembersChange c, Operator by, Consumer<Progress> progress) {
-        return access.snapshot(c.group()).thenCompose(s -> {
-            Optional<Answer> refused = access.notNow(c.group(), s);
-            if (refused.isPresent()) {
-                return CompletableFuture.completedFuture(refused.get());
-            }
+        return access.ifActive(c.group(), s -> {
             GroupDefinition before = s.state().definition().orElseThrow();
             GroupDefinition after;
             try {

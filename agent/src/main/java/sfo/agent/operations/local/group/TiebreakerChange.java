@@ -48,9 +48,7 @@ record TiebreakerChange(Tiebreakers tiebreakers, StepRunner runner, GroupAccess 
         if (!older.isEmpty()) {
             return older;
         }
-        Stream<GroupDefinition> existing = access.snapshots().toCompletableFuture().join().stream()
-                .filter(known -> !known.state().destroyed())
-                .flatMap(known -> known.state().definition().stream());
+        Stream<GroupDefinition> existing = access.definitions().toCompletableFuture().join().stream();
         try {
             tiebreakers.test(
                     group, login, Stream.concat(Stream.of(group), existing).toList());

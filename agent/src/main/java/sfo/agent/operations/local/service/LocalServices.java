@@ -97,11 +97,7 @@ public final class LocalServices implements ServiceOperations {
                 .thenApply(surveys -> surveys.stream()
                         .collect(Collectors.toMap(Views.SurveyView::appliance, Views.SurveyView::imageSpace)))
                 .thenCompose(spaces -> part.runner()
-                        .blocking(() -> new Answer(
-                                        created.exit(),
-                                        created.text() + "\n" + costs.describe(spaces),
-                                        created.reasons(),
-                                        created.body())
+                        .blocking(() -> created.withText(created.text() + "\n" + costs.describe(spaces))
                                 .besides(costs.warnings(spaces))));
     }
 
@@ -144,11 +140,7 @@ public final class LocalServices implements ServiceOperations {
     /** Runs the service even if it is disabled. */
     @Override
     public CompletionStage<Answer> runService(String group, String name, Operator by) {
-        return access.snapshot(group).thenCompose(s -> {
-            Optional<Answer> refused = access.notNow(group, s);
-            if (refused.isPresent()) {
-                return CompletableFuture.completedFuture(refused.get());
-            }
+        return access.ifActive(group, s -> {
             try {
                 AutoRules.need(s.state().definition().orElseThrow(), name);
             } catch (Invalid e) {

@@ -1,6 +1,5 @@
 package sfo.agent.operations.local.service;
 
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import sfo.agent.operations.UnitOperations;
@@ -15,11 +14,7 @@ import sfo.protocol.model.ReasonCode;
 public record LocalUnits(GroupAccess access) implements UnitOperations {
     @Override
     public CompletionStage<Answer> addUnit(String group, String unit, Operator by) {
-        return access.snapshots().thenCompose(all -> {
-            List<GroupDefinition> known = all.stream()
-                    .filter(k -> !k.state().destroyed())
-                    .flatMap(k -> k.state().definition().stream())
-                    .toList();
+        return access.definitions().thenCompose(known -> {
             UnaryOperator<GroupDefinition> change = d -> UnitRules.with(d, unit, known);
             return access.ifPossible(
                     group,

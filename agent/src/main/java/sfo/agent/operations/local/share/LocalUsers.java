@@ -168,7 +168,7 @@ public final class LocalUsers implements UserOperations {
     }
 
     private CompletionStage<String> stillGranted(String group, String name, List<String> left) {
-        return definitions()
+        return access.definitions()
                 .thenApply(known -> UserRules.toLeaveElsewhere(group, name, left, known))
                 .thenApply(commands -> commands.isEmpty()
                         ? ""
@@ -191,19 +191,12 @@ public final class LocalUsers implements UserOperations {
         });
     }
 
-    private CompletionStage<List<GroupDefinition>> definitions() {
-        return access.snapshots()
-                .thenApply(groups -> groups.stream()
-                        .filter(known -> !known.state().destroyed())
-                        .flatMap(known -> known.state().definition().stream())
-                        .toList());
-    }
-
     private CompletionStage<Answer> withAccounts(String group, Set<String> keys, Decision decision) {
         return onActive(
                 group,
                 now -> onHost((accounts, call) -> accounts.lookUp(keys, call))
-                        .thenCompose(here -> definitions().thenCompose(known -> decision.run(now, here, known))));
+                        .thenCompose(
+                                here -> access.definitions().thenCompose(known -> decision.run(now, here, known))));
     }
 
     /** Runs {@code next} unless a member has a conflicting account, or {@code check} throws. */
@@ -281,19 +274,17 @@ public final class LocalUsers implements UserOperations {
 
     /** Applies a stored change to this appliance's account before the command ends. */
     private CompletionStage<Answer> updateAccount(String name, Answer stored) {
-        return stored.exit() != ExitCode.DONE
-                ? completedFuture(stored)
-                : updateAccount(name)
-                        .thenApply(updated -> stored)
-                        .exceptionally(e -> Answer.of(
-                                ExitCode.NEEDS_ATTENTION,
-                                "the change is stored, but user " + name + " may still have its earlier Unix groups: "
-                                        + cause(e).getMessage() + ". The agent tries again every minute"));
+        return stored.ifDone(() -> updateAccount(name)
+                .thenApply(updated -> stored)
+                .exceptionally(e -> Answer.of(
+                        ExitCode.NEEDS_ATTENTION,
+                        "the change is stored, but user " + name + " may still have its earlier Unix groups: "
+                                + cause(e).getMessage() + ". The agent tries again every minute")));
     }
 
     private CompletionStage<String> updateAccount(String name) {
         Predicate<GroupUser> named = user -> user.name().equals(name);
-        return definitions()
+        return access.definitions()
                 .thenApply(known -> UserRules.kept(access.self(), known))
                 .thenCompose(kept -> onHost((accounts, call) -> {
                     accounts.update(

@@ -351,11 +351,7 @@ public final class LocalSnapshots implements SnapshotOperations {
                 ? restoreFromCopy(request, arguments.from().orElseThrow(), arguments.snapshot(), dryRun, progress)
                 : restoreFromSnapshot(request, found.get(), dryRun, progress);
         return dryRun && answer.exit() == ExitCode.DONE && !request.to().equals(request.path())
-                ? new Answer(
-                        answer.exit(),
-                        "The copy will be " + root + request.to() + ".\n" + answer.text(),
-                        answer.reasons(),
-                        answer.body())
+                ? answer.withText("The copy will be " + root + request.to() + ".\n" + answer.text())
                 : answer;
     }
 

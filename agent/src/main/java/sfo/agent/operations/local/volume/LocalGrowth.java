@@ -164,9 +164,8 @@ public final class LocalGrowth implements GrowthOperations {
                             definition -> GrowthRules.withVolumeSize(definition, grown.name(), grown.bytes()),
                             "",
                             by)
-                    .thenCompose(answer -> answer.exit() == ExitCode.DONE
-                            ? awaitFinished(Call.within(PATIENCE)).thenApply(end -> end.besides(answer.reasons()))
-                            : completedFuture(answer))
+                    .thenCompose(answer -> answer.ifDone(
+                            () -> awaitFinished(Call.within(PATIENCE)).thenApply(end -> end.besides(answer.reasons()))))
                     .thenApply(answer -> {
                         show("grow", title, answer.exit() == ExitCode.DONE ? "done" : "failed", begun, "");
                         return answer;

@@ -103,9 +103,7 @@ public final class LocalVolumes implements VolumeOperations {
                 .thenCompose(known -> access.snapshot(n.group())
                         .thenCompose(s -> create(n, s, Discovery.definitions(known, each -> true), by, progress)))
                 .whenComplete((answer, error) -> creating.remove(n.group()))
-                .thenCompose(answer -> answer.exit() == ExitCode.DONE
-                        ? slowDisks(n.group()).thenApply(answer::besides)
-                        : CompletableFuture.completedFuture(answer));
+                .thenCompose(answer -> answer.ifDone(() -> slowDisks(n.group()).thenApply(answer::besides)));
     }
 
     /**
@@ -166,7 +164,7 @@ public final class LocalVolumes implements VolumeOperations {
     }
 
     private static Answer extended(Answer answer, String more) {
-        return new Answer(answer.exit(), answer.text() + more, answer.reasons(), answer.body());
+        return answer.withText(answer.text() + more);
     }
 
     private CompletionStage<Answer> checkAndCreate(
@@ -325,11 +323,7 @@ public final class LocalVolumes implements VolumeOperations {
 
     @Override
     public CompletionStage<Answer> volume(Requests.VolumeVerb verb, String group, String name, Operator by) {
-        return access.snapshot(group).thenCompose(s -> {
-            Optional<Answer> refused = access.notNow(group, s);
-            if (refused.isPresent()) {
-                return CompletableFuture.completedFuture(refused.get());
-            }
+        return access.ifActive(group, s -> {
             GroupDefinition definition = s.state().definition().orElseThrow();
             Optional<Volume> volume = definition.volume(name);
             if (volume.isEmpty()) {
@@ -402,9 +396,8 @@ public final class LocalVolumes implements VolumeOperations {
         Volume encrypted = volume.withTunnel();
         String done = "Volume " + volume.name() + " now uses " + DrbdPlanning.describeLink(encrypted) + ".";
         return mirrored(group, volume, false)
-                .thenCompose(ended -> ended.exit() != ExitCode.DONE
-                        ? CompletableFuture.completedFuture(ended)
-                        : access.change(group, now -> ManagedDrbdRules.converted(now, volume, encrypted), done, by))
+                .thenCompose(ended -> ended.ifDone(() ->
+                        access.change(group, now -> ManagedDrbdRules.converted(now, volume, encrypted), done, by)))
                 .thenCompose(changed -> {
                     boolean stored = changed.exit() == ExitCode.DONE;
                     return !enabled
@@ -417,12 +410,10 @@ public final class LocalVolumes implements VolumeOperations {
     /** Forces a full comparison of the replicas. The mirror is restarted even if that request fails. */
     private CompletionStage<Answer> resync(String group, Volume volume) {
         return mirrored(group, volume, false)
-                .thenCompose(ended -> ended.exit() != ExitCode.DONE
-                        ? CompletableFuture.completedFuture(ended)
-                        : part.runner().blocking(() -> {
-                            host().mirror().distrust(group, volume, Call.within(LIMIT));
-                            return ended;
-                        }))
+                .thenCompose(ended -> ended.ifDone(() -> part.runner().blocking(() -> {
+                    host().mirror().distrust(group, volume, Call.within(LIMIT));
+                    return ended;
+                })))
                 .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "the resync was not started: " + Failures.why(e)))
                 .thenCompose(answer -> mirrored(group, volume, true)
                         .thenApply(begun -> answer.exit() == ExitCode.DONE ? begun : answer));
@@ -490,20 +481,18 @@ public final class LocalVolumes implements VolumeOperations {
                         d -> DefinitionRules.withoutVolume(d, volume.name()),
                         "volume " + volume.name() + " of group " + group.name() + " was destroyed",
                         by)
-                .thenCompose(answer -> answer.exit() != ExitCode.DONE
-                        ? CompletableFuture.completedFuture(answer)
-                        : part.runner().blocking(() -> {
-                            host().mirror().destroy(group.name(), volume, Call.within(LIMIT));
-                            group.members().stream()
-                                    .filter(m -> !m.equals(access.self()))
-                                    .forEach(m -> agent.peers()
-                                            .tell(
-                                                    m,
-                                                    Groups.NAME,
-                                                    new MirrorMessage.DestroyReplica(
-                                                            access.self(), group.name(), volume, Optional.of(claim))));
-                            return answer;
-                        }));
+                .thenCompose(answer -> answer.ifDone(() -> part.runner().blocking(() -> {
+                    host().mirror().destroy(group.name(), volume, Call.within(LIMIT));
+                    group.members().stream()
+                            .filter(m -> !m.equals(access.self()))
+                            .forEach(m -> agent.peers()
+                                    .tell(
+                                            m,
+                                            Groups.NAME,
+                                            new MirrorMessage.DestroyReplica(
+                                                    access.self(), group.name(), volume, Optional.of(claim))));
+                    return answer;
+                })));
     }
 
     /**

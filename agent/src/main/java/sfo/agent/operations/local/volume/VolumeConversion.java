@@ -53,10 +53,8 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
                     planned -> dryRun
                             ? passed()
                             : define(definition, volume.get(), planned, by)
-                                    .thenCompose(defined -> defined.exit() == ExitCode.DONE
-                                            ? restart(known, planned, by, progress)
-                                                    .thenApply(end -> end.besides(defined.reasons()))
-                                            : completedFuture(defined)));
+                                    .thenCompose(defined -> defined.ifDone(() -> restart(known, planned, by, progress)
+                                            .thenApply(end -> end.besides(defined.reasons())))));
         });
     }
 

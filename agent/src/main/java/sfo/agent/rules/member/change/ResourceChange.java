@@ -154,13 +154,7 @@ final class ResourceChange {
                 .map(slot -> {
                     Map<String, Nic> nics = new HashMap<>(defined.nics());
                     nics.computeIfPresent(plan.appliance(), slot.nics()::getOrDefault);
-                    return new FailoverInterface(
-                            slot.slot(),
-                            slot.addresses(),
-                            defined.mac(),
-                            slot.gateways(),
-                            slot.routes(),
-                            Map.copyOf(nics));
+                    return slot.withMac(defined.mac()).on(Map.copyOf(nics));
                 })
                 .orElse(defined);
     }
