@@ -24,16 +24,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Plan;
 
 /** Runs a drill on this appliance, for an operator or by the schedule. */
-public final class DrillRunner {
-    private final StepRunner runner;
-    private final History history;
-    private final String self;
-
-    public DrillRunner(StepRunner runner, History history, String self) {
-        this.history = history;
-        this.runner = runner;
-        this.self = self;
-    }
+public record DrillRunner(StepRunner runner, History history, String self) {
 
     /** Refuses the drill, or says what it would do. */
     public Answer preview(GroupViews.Known known) {

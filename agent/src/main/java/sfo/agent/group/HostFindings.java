@@ -41,18 +41,12 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** Collects this appliance's problems with a group, for {@code sfo check} on any member. */
-final class HostFindings {
+record HostFindings(GroupEnvironment around) {
     /** The time limit, which must be shorter than the timeout of a survey. */
     private static final Duration LIMIT = Duration.ofMillis(2_500);
 
     /** The limit for a login to another site, and for looking up accounts. A survey waits this long only for an appliance that is responding. */
     private static final Duration LOGIN = Duration.ofSeconds(8);
-
-    private final GroupEnvironment around;
-
-    HostFindings(GroupEnvironment around) {
-        this.around = around;
-    }
 
     /**
      * @param served whether this appliance is the active one

@@ -29,7 +29,7 @@ import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 
 /** Runs auto-services. A run may take days, so each gets its own thread and cannot starve a failover. */
-final class ServiceRunner {
+record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock clock) {
     private static final Logger log = LoggerFactory.getLogger(Services.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration RUN_TIMEOUT = Duration.ofHours(24);
@@ -39,18 +39,6 @@ final class ServiceRunner {
     private static final Duration RSYNC_TIMEOUT = Duration.ofDays(30);
     /** The number of files to move in one batch, whose names are held in memory. */
     private static final int BATCH = 2000;
-
-    private final ServiceRuns host;
-    private final ReplicaComparer sides;
-    private final String self;
-    private final Clock clock;
-
-    ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock clock) {
-        this.host = host;
-        this.sides = sides;
-        this.self = self;
-        this.clock = clock;
-    }
 
     /**
      * The result of a run.

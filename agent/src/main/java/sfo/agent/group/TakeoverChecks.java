@@ -26,15 +26,9 @@ import sfo.protocol.model.Volume;
  * The checks of whether this host can start a group. A failover runs them itself. A check, a move and an undo get them
  * from this host's survey, with the slower probes of {@link HostFindings}.
  */
-final class TakeoverChecks {
+record TakeoverChecks(GroupEnvironment around) {
     /** The timeout of account lookups. It is short because the directory service may have failed with the peer. */
     private static final Duration ACCOUNTS_TIMEOUT = Duration.ofSeconds(1);
-
-    private final GroupEnvironment around;
-
-    TakeoverChecks(GroupEnvironment around) {
-        this.around = around;
-    }
 
     /**
      * Blocks.

@@ -31,19 +31,11 @@ import sfo.protocol.peer.WebCertificateRequest;
  * Obtains renewed certificates from the appliance that has the CA's key. On that appliance, this class also issues
  * them.
  */
-public final class Renewals {
+public record Renewals(Settings settings, HelloClient client) {
     private static final Logger log = LoggerFactory.getLogger(Renewals.class);
 
     /** @param issuer the appliance that signed the certificates */
     public record Issued(String issuer, Certificates certificates) {}
-
-    private final Settings settings;
-    private final HelloClient client;
-
-    public Renewals(Settings settings, HelloClient client) {
-        this.settings = settings;
-        this.client = client;
-    }
 
     /** Obtains renewed certificates. Blocks for some seconds, and installs nothing. */
     public Issued obtain(Certificates current) throws CertificateRefused {

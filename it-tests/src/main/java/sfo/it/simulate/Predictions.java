@@ -14,7 +14,7 @@ import sfo.protocol.model.GroupDefinition;
  * true, that a command that exits with 0 has had its effect, and that no planned operation leaves clients without
  * service.
  */
-final class Predictions {
+record Predictions(Group group, Administrator administrator, Random random) {
     private static final int COMMANDS = 4;
     /**
      * How long service is watched after a command, in milliseconds. It is long enough for a handover permit and then a
@@ -24,16 +24,6 @@ final class Predictions {
 
     /** @param effect what must be true of the active appliance if the command exits with 0 */
     private record Planned(String line, boolean hasDryRun, Predicate<Participant> effect) {}
-
-    private final Group group;
-    private final Administrator administrator;
-    private final Random random;
-
-    Predictions(Group group, Administrator administrator, Random random) {
-        this.group = group;
-        this.administrator = administrator;
-        this.random = random;
-    }
 
     void check() {
         for (int i = 0; i < COMMANDS; i++) {

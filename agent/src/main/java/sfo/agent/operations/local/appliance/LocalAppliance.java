@@ -29,22 +29,9 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
 /** Reports the state of this appliance, its peers and its groups. */
-public final class LocalAppliance implements ApplianceOperations {
-
-    private final AgentContext agent;
-    private final GroupsPart part;
-    private final GroupAccess access;
-    private final HealthChecks health;
-    private final Discovery discovery;
-
-    public LocalAppliance(
-            AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery) {
-        this.agent = agent;
-        this.part = part;
-        this.access = access;
-        this.health = health;
-        this.discovery = discovery;
-    }
+public record LocalAppliance(
+        AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery)
+        implements ApplianceOperations {
 
     @Override
     public CompletionStage<Views.StatusView> status() {

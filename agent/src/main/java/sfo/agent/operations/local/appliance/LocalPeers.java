@@ -13,21 +13,7 @@ import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
 
 /** Sends commands to the hello ports of other agents. */
-public final class LocalPeers implements PeerOperations {
-    private final String self;
-    private final List<Settings.Peer> peers;
-    private final HelloClient client;
-
-    public LocalPeers(String self, List<Settings.Peer> peers, HelloClient client) {
-        this.self = self;
-        this.peers = peers;
-        this.client = client;
-    }
-
-    @Override
-    public String self() {
-        return self;
-    }
+public record LocalPeers(String self, List<Settings.Peer> peers, HelloClient client) implements PeerOperations {
 
     @Override
     public List<String> others() {

@@ -29,18 +29,8 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /** Rebuilds a group from a config backup and this appliance's intact data disks, when no peer is left. */
-final class GroupRecovery {
+record GroupRecovery(AgentContext agent, GroupsPart part, GroupAccess access) {
     private static final Duration LIMIT = Duration.ofMinutes(5);
-
-    private final AgentContext agent;
-    private final GroupsPart part;
-    private final GroupAccess access;
-
-    GroupRecovery(AgentContext agent, GroupsPart part, GroupAccess access) {
-        this.agent = agent;
-        this.part = part;
-        this.access = access;
-    }
 
     CompletionStage<Answer> recover(GroupDefinition group, boolean dryRun, Operator by, Consumer<Progress> progress) {
         return access.survey(List.of(access.self()))

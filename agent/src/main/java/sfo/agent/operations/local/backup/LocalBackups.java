@@ -30,25 +30,12 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 
 /** Passes requests to the backup actor, and restores groups from its backups. */
-public final class LocalBackups implements BackupOperations {
+public record LocalBackups(
+        AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, LocalShares shares)
+        implements BackupOperations {
     private static final Duration LOOK = GroupAccess.LOOK;
 
     private static final Duration BACKUP = Duration.ofSeconds(70);
-
-    private final AgentContext agent;
-    private final GroupsPart part;
-    private final GroupAccess access;
-    private final HealthChecks health;
-    private final LocalShares shares;
-
-    public LocalBackups(
-            AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, LocalShares shares) {
-        this.agent = agent;
-        this.part = part;
-        this.access = access;
-        this.health = health;
-        this.shares = shares;
-    }
 
     @Override
     public CompletionStage<Answer> backupNow() {

@@ -39,30 +39,15 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** Passes failover and recovery requests to the group's actor, and adds the findings of host probes to its answers. */
-public final class LocalFailovers implements FailoverOperations {
+public record LocalFailovers(
+        AgentContext agent,
+        GroupsPart part,
+        GroupAccess access,
+        HealthChecks health,
+        Discovery discovery,
+        ActionLog actions)
+        implements FailoverOperations {
     private static final Duration LOOK = GroupAccess.LOOK;
-
-    private final AgentContext agent;
-    private final GroupsPart part;
-    private final GroupAccess access;
-    private final HealthChecks health;
-    private final Discovery discovery;
-    private final ActionLog actions;
-
-    public LocalFailovers(
-            AgentContext agent,
-            GroupsPart part,
-            GroupAccess access,
-            HealthChecks health,
-            Discovery discovery,
-            ActionLog actions) {
-        this.actions = actions;
-        this.agent = agent;
-        this.part = part;
-        this.access = access;
-        this.health = health;
-        this.discovery = discovery;
-    }
 
     @Override
     public CompletionStage<Answer> check(String group) {

@@ -31,14 +31,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
 /** Handles moves, adoptions and maintenance: surveys the members, and then passes the request to the group's actor. */
-public final class LocalMoves implements MoveOperations {
-    private final AgentContext agent;
-    private final GroupAccess access;
-
-    public LocalMoves(AgentContext agent, GroupAccess access) {
-        this.agent = agent;
-        this.access = access;
-    }
+public record LocalMoves(AgentContext agent, GroupAccess access) implements MoveOperations {
 
     @Override
     public CompletionStage<Answer> move(

@@ -28,31 +28,18 @@ import sfo.protocol.peer.Hello;
  * For each group, it then marks the appliance as in maintenance and moves the group away. Every step is idempotent, so
  * repeating the command completes an interrupted run.
  */
-final class MaintenanceRun {
-    private final AgentContext agent;
-    private final GroupAccess access;
-    private final Function<Planned, CompletionStage<Answer>> submit;
-    private final String appliance;
-    private final boolean force;
+record MaintenanceRun(
+        AgentContext agent,
+        GroupAccess access,
+        Function<Planned, CompletionStage<Answer>> submit,
+        String appliance,
+        boolean force) {
 
     /** The actual or predicted outcome for one group; {@code to} is its destination if it has to move. */
     private record Result(GroupDefinition group, Optional<String> to, Answer answer) {
         boolean failed() {
             return answer.exit() != ExitCode.DONE;
         }
-    }
-
-    MaintenanceRun(
-            AgentContext agent,
-            GroupAccess access,
-            Function<Planned, CompletionStage<Answer>> submit,
-            String appliance,
-            boolean force) {
-        this.agent = agent;
-        this.access = access;
-        this.submit = submit;
-        this.appliance = appliance;
-        this.force = force;
     }
 
     CompletionStage<Answer> run(boolean on, boolean dryRun) {

@@ -32,14 +32,7 @@ import sfo.protocol.plan.Step;
  * Validates a failover interface change before any client is interrupted, by asking every member and probing the
  * network.
  */
-final class InterfaceChanges {
-    private final GroupsPart part;
-    private final GroupAccess access;
-
-    InterfaceChanges(GroupsPart part, GroupAccess access) {
-        this.part = part;
-        this.access = access;
-    }
+record InterfaceChanges(GroupsPart part, GroupAccess access) {
 
     CompletionStage<Answer> change(Requests.InterfaceChange change, Operator by, Consumer<Progress> progress) {
         return access.ifKnown(change.group(), known -> {

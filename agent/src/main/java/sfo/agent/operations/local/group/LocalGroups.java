@@ -35,17 +35,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.TiebreakerRequest.Login;
 
 /** Validates changes to groups with all members, and passes them to the group's actor. */
-public final class LocalGroups implements GroupOperations {
-
-    private final GroupsPart part;
-    private final GroupAccess access;
-    private final MemberChanges membership;
-
-    public LocalGroups(GroupsPart part, GroupAccess access, MemberChanges membership) {
-        this.part = part;
-        this.access = access;
-        this.membership = membership;
-    }
+public record LocalGroups(GroupsPart part, GroupAccess access, MemberChanges membership) implements GroupOperations {
 
     @Override
     public CompletionStage<Answer> createGroup(GroupDefinition group, Operator by, Consumer<Progress> progress) {

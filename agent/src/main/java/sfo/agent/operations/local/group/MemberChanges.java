@@ -19,14 +19,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 
 /** Adds, removes and replaces members, and moves the replicas accordingly. */
-public final class MemberChanges {
-    private final GroupAccess access;
-    private final LocalVolumes volumes;
-
-    public MemberChanges(GroupAccess access, LocalVolumes volumes) {
-        this.access = access;
-        this.volumes = volumes;
-    }
+public record MemberChanges(GroupAccess access, LocalVolumes volumes) {
 
     CompletionStage<Answer> change(Requests.MembersChange c, Operator by, Consumer<Progress> progress) {
         return access.ifActive(c.group(), s -> {

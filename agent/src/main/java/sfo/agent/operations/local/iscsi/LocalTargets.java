@@ -30,7 +30,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
 /** Creates the files of a target's LUNs on the mounted volumes, then changes the group's definition. */
-public final class LocalTargets implements TargetOperations {
+public record LocalTargets(GroupsPart part, GroupAccess access) implements TargetOperations {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /**
@@ -49,14 +49,6 @@ public final class LocalTargets implements TargetOperations {
         GroupDefinition in(GroupDefinition d) {
             return from.map(was -> TargetRules.with(d, was, to)).orElseGet(() -> TargetRules.with(d, to));
         }
-    }
-
-    private final GroupsPart part;
-    private final GroupAccess access;
-
-    public LocalTargets(GroupsPart part, GroupAccess access) {
-        this.part = part;
-        this.access = access;
     }
 
     @Override

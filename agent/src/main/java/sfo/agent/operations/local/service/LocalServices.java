@@ -34,19 +34,10 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 
 /** Changes a group's auto-services, and reports their runs on the active appliance. */
-public final class LocalServices implements ServiceOperations {
+public record LocalServices(GroupsPart part, GroupAccess access, ApplianceOperations appliance)
+        implements ServiceOperations {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LIMIT = Duration.ofSeconds(20);
-
-    private final GroupsPart part;
-    private final GroupAccess access;
-    private final ApplianceOperations appliance;
-
-    public LocalServices(GroupsPart part, GroupAccess access, ApplianceOperations appliance) {
-        this.part = part;
-        this.access = access;
-        this.appliance = appliance;
-    }
 
     @Override
     public CompletionStage<Answer> createService(Requests.NewService n, Operator by) {

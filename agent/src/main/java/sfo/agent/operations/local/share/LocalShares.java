@@ -41,7 +41,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.peer.RemoteCommand;
 
 /** Creates and changes shares. An unusable new share is rejected. A share that breaks later is left offline. */
-public final class LocalShares implements ShareOperations {
+public record LocalShares(GroupsPart part, GroupAccess access, PeerOperations peers) implements ShareOperations {
     private static final Duration JOIN = Duration.ofSeconds(60);
 
     /** How to treat missing directories of added or changed shares. */
@@ -49,16 +49,6 @@ public final class LocalShares implements ShareOperations {
         IGNORED,
         REQUIRED,
         CREATED
-    }
-
-    private final GroupsPart part;
-    private final GroupAccess access;
-    private final PeerOperations peers;
-
-    public LocalShares(GroupsPart part, GroupAccess access, PeerOperations peers) {
-        this.peers = peers;
-        this.part = part;
-        this.access = access;
     }
 
     @Override

@@ -44,7 +44,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.UnixAccounts;
 
 /** Stores a group's users in its definition and their passwords on its first volume. */
-public final class LocalUsers implements UserOperations {
+public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOperations {
     private static final Logger LOG = LoggerFactory.getLogger(LocalUsers.class);
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -61,14 +61,6 @@ public final class LocalUsers implements UserOperations {
     /** What follows once the user's new state has been checked. */
     private interface Next {
         CompletionStage<Answer> run(GroupDefinition now, GroupUser user);
-    }
-
-    private final GroupsPart part;
-    private final GroupAccess access;
-
-    public LocalUsers(GroupsPart part, GroupAccess access) {
-        this.part = part;
-        this.access = access;
     }
 
     @Override

@@ -29,19 +29,9 @@ import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 
 /** Asks the members whether they can run a managed DRBD resource, and plans it. */
-final class DrbdPlanning {
+record DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
     /** A placeholder size, valid for every file system, until the devices have been measured. */
     private static final long DRAFT_BYTES = 64 << 20;
-
-    private final AgentContext agent;
-    private final GroupAccess access;
-    private final Replicas replicas;
-
-    DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
-        this.agent = agent;
-        this.access = access;
-        this.replicas = replicas;
-    }
 
     /** Plans the new volume and passes it to {@code next}. Refuses instead if a member cannot host the volume. */
     CompletionStage<Answer> plan(

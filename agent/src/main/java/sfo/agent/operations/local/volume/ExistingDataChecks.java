@@ -20,18 +20,8 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** The checks before a volume is created from existing data. None of them changes anything. */
-final class ExistingDataChecks {
+record ExistingDataChecks(GroupsPart part, GroupAccess access, Replicas replicas) {
     private static final Duration LIMIT = Duration.ofSeconds(30);
-
-    private final GroupsPart part;
-    private final GroupAccess access;
-    private final Replicas replicas;
-
-    ExistingDataChecks(GroupsPart part, GroupAccess access, Replicas replicas) {
-        this.part = part;
-        this.access = access;
-        this.replicas = replicas;
-    }
 
     /** See {@code VolumeOperations.existingData}. */
     CompletionStage<Answer> inspect(String group, String volume, String device) {

@@ -33,16 +33,8 @@ import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 
 /** Checks, creates and discards the backings of volumes, on this appliance and on peers. */
-public final class Replicas {
+public record Replicas(GroupsPart part, GroupAccess access) {
     private static final Duration PEER = Duration.ofSeconds(10);
-
-    private final GroupsPart part;
-    private final GroupAccess access;
-
-    public Replicas(GroupsPart part, GroupAccess access) {
-        this.part = part;
-        this.access = access;
-    }
 
     /** Runs {@code next} if every member's backing may be used. No disk is wiped before all have been checked. */
     public CompletionStage<Answer> ifUsable(
