@@ -1,12 +1,12 @@
 package sfo.ops.volume.drbd;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
@@ -125,12 +125,10 @@ record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, DrbdResource kern
     }
 
     private static void link(Path link, Path device) throws HostException {
-        try {
+        Io.TYPED.run("cannot create " + link, () -> {
             Files.createDirectories(link.resolveSibling(""));
             Files.createSymbolicLink(link, device);
-        } catch (IOException e) {
-            throw new HostException("cannot create " + link + ": " + e, e);
-        }
+        });
     }
 
     /** The size of the DRBD device, excluding the metadata at the end of the disk. */

@@ -1,12 +1,12 @@
 package sfo.ops.volume.qemu;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.PointInTimeCopy;
@@ -61,14 +61,12 @@ record ReplicaCopy(
     public void take(Call call) throws HostException {
 
         Path overlay = scratch.resolve("written.qcow2");
-        try {
+        Io.TYPED.run("cannot prepare a copy of volume " + file.volume, () -> {
             Files.createDirectories(scratch);
             Files.createDirectories(run);
             Files.createFile(instant());
             Files.createFile(disk());
-        } catch (IOException e) {
-            throw new HostException("cannot prepare a copy of volume " + file.volume + ": " + e, e);
-        }
+        });
         Map<String, Object> saved = createStore(call);
         if (served) {
             holdPrimary(saved, call);

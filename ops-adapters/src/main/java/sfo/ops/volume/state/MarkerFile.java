@@ -1,10 +1,10 @@
 package sfo.ops.volume.state;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 
 /**
@@ -19,22 +19,18 @@ public record MarkerFile(Path file, String meaning) {
     }
 
     public void set() throws HostException {
-        try {
+        Io.TERSE.run("cannot write " + file, () -> {
             if (!Files.exists(file)) {
                 Durable.write(file, (meaning + "\n").getBytes(StandardCharsets.UTF_8));
             }
-        } catch (IOException e) {
-            throw new HostException("cannot write " + file + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     public void clear() throws HostException {
-        try {
+        Io.TERSE.run("cannot remove " + file, () -> {
             if (isSet()) {
                 Durable.delete(file);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + file + ": " + e.getMessage(), e);
-        }
+        });
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.protocol.json.Json;
 
@@ -82,21 +83,15 @@ public final class RecordFile {
         if (next.equals(record)) {
             return;
         }
-        try {
-            Durable.write(file, Json.bytes(next));
-        } catch (IOException e) {
-            throw new HostException("cannot write " + file + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot write " + file, () -> Durable.write(file, Json.bytes(next)));
         record = next;
     }
 
     public synchronized void forget() throws HostException {
-        try {
+        Io.TERSE.run("cannot remove " + file, () -> {
             Durable.delete(file);
             Files.deleteIfExists(seen);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + file + ": " + e.getMessage(), e);
-        }
+        });
         record = null;
     }
 
@@ -105,14 +100,12 @@ public final class RecordFile {
      * makes the replica look older than it is.
      */
     public void alive(Instant when) throws HostException {
-        try {
+        Io.TERSE.run("cannot touch " + seen, () -> {
             if (!Files.exists(seen)) {
                 Files.createFile(seen);
             }
             Files.setLastModifiedTime(seen, FileTime.from(when));
-        } catch (IOException e) {
-            throw new HostException("cannot touch " + seen + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** When the link was last seen alive. The replicas may differ from then on. */

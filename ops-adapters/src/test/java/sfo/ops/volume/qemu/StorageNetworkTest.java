@@ -181,7 +181,7 @@ class StorageNetworkTest extends Sandbox {
         exportAsAnOlderAgentDid(target, "to-primary", Map.of());
         assertThatThrownBy(() -> connect(target))
                 .hasMessageContaining("cannot connect to " + pair.b.address)
-                .hasMessageContaining("older agent without TLS");
+                .hasMessageContaining("starttls");
 
         pair.mirror(pair.a, pair.b, volume, FIRST);
     }

@@ -1,12 +1,12 @@
 package sfo.ops.volume.drbd.commands;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.IoCounters;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
@@ -105,13 +105,11 @@ public record DrbdOlderCopy(
             if (!paths.exists(volume, call)) {
                 return;
             }
-            try {
+            Io.TYPED.run("cannot close the older state of volume " + volume.name(), () -> {
                 Durable.sync(paths.saving());
                 Files.move(paths.saving(), paths.restoring(), StandardCopyOption.ATOMIC_MOVE);
                 Durable.sync(paths.restoring().resolveSibling(""));
-            } catch (IOException e) {
-                throw new HostException("cannot close the older state of volume " + volume.name() + ": " + e, e);
-            }
+            });
         }
         layer.create(patient);
         layer.merge(paths.restoring(), patient);

@@ -1,11 +1,11 @@
 package sfo.ops.volume.drbd.facts;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Suspension;
 import sfo.ops.volume.Backing;
@@ -89,13 +89,11 @@ public record DrbdDisk(
 
     /** The ID in printable ASCII, so that it is read back unchanged. */
     private static String deviceId(Path device) throws HostException {
-        try {
-            return Files.exists(device) && !Files.isRegularFile(device)
-                    ? DeviceId.of(device).replaceAll("\\P{Print}", "?")
-                    : "";
-        } catch (IOException e) {
-            throw new HostException("cannot identify " + device + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot identify " + device,
+                () -> Files.exists(device) && !Files.isRegularFile(device)
+                        ? DeviceId.of(device).replaceAll("\\P{Print}", "?")
+                        : "");
     }
 
     /** Refuses a disk with data that the first synchronisation would overwrite. */

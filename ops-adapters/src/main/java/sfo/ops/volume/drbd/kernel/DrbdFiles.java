@@ -27,6 +27,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import sfo.config.load.Settings;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.protocol.model.ManagedDrbd;
@@ -377,7 +378,7 @@ public record DrbdFiles(
         if (read(file).equals(Optional.of(text))) {
             return;
         }
-        try {
+        Io.TERSE.run("cannot write " + file, () -> {
             // Create Durable's temporary file in advance with owner-only permissions, which Durable preserves.
             Path temporary = file.resolveSibling(file.getFileName() + ".new");
             Files.createDirectories(file.resolveSibling(""));
@@ -385,16 +386,10 @@ public record DrbdFiles(
             Files.createFile(
                     temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
             Durable.write(file, text.getBytes(StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            throw new HostException("cannot write " + file + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     public static void delete(Path file) throws HostException {
-        try {
-            Durable.delete(file);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + file + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove " + file, () -> Durable.delete(file));
     }
 }

@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.api.ProgressWatch;
 import sfo.ops.exec.Exec;
@@ -277,16 +278,14 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
 
     /** Creates a store with room for every chunk and for their index. */
     public static void createStore(Path store, long bytes) throws HostException {
-        try {
+        Io.TERSE.run("cannot create " + store, () -> {
             Files.createDirectories(store.resolveSibling(""));
             Files.deleteIfExists(store);
             Files.createFile(store, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
             try (RandomAccessFile file = new RandomAccessFile(store.toFile(), "rw")) {
                 extend(file, ((bytes + bytes / 1024) >> 20) + 4);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot create " + store + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /**

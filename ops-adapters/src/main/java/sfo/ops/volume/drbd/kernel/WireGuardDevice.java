@@ -1,6 +1,5 @@
 package sfo.ops.volume.drbd.kernel;
 
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -14,6 +13,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
@@ -159,11 +159,9 @@ public record WireGuardDevice(Exec exec, int port) {
                   }
                 }
                 """.formatted(name(), port, End.FIRST.address(port), End.SECOND.address(port)), call);
-        try {
-            Files.writeString(sysctls().resolve("route_localnet"), "1");
-        } catch (IOException e) {
-            throw new HostException("cannot set route_localnet on " + name() + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run(
+                "cannot set route_localnet on " + name(),
+                () -> Files.writeString(sysctls().resolve("route_localnet"), "1"));
         String host = peer.address().getHostAddress();
         String endpoint = Endpoints.of(host, port);
         String inner = peer.end().address(port) + "/32";

@@ -1,6 +1,5 @@
 package sfo.ops.volume.drbd.provisioning;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -8,6 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.disk.DiskErrors;
@@ -218,11 +218,9 @@ public record DrbdProvisioning(
     }
 
     private static boolean isSame(Path first, Path second) throws HostException {
-        try {
-            return Files.exists(first) && Files.isSameFile(first, second);
-        } catch (IOException e) {
-            throw new HostException("cannot compare " + first + " with " + second + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot compare " + first + " with " + second,
+                () -> Files.exists(first) && Files.isSameFile(first, second));
     }
 
     public void wipe(Volume volume, Call call) throws HostException {

@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.api.ProgressWatch;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
@@ -121,14 +122,12 @@ public record OlderCopy(
         if (Files.exists(saving())) {
             close(call);
         }
-        try {
+        Io.TYPED.run("cannot remove the older state of volume " + file.volume, () -> {
             Files.deleteIfExists(saving());
             if (Files.exists(restoring())) {
                 Durable.delete(restoring());
             }
-        } catch (IOException e) {
-            throw new HostException("cannot remove the older state of volume " + file.volume + ": " + e, e);
-        }
+        });
     }
 
     private void close(Call call) throws HostException {
@@ -150,16 +149,14 @@ public record OlderCopy(
         // Forget the session, so that a returning primary compares the disks. The restore undoes the writes that the
         // primary has sent.
         records.save(file.need().linked("", ExportName.UNKNOWN_BASE, Optional.empty()));
-        try {
+        Io.TYPED.run("cannot close the older state of volume " + file.volume, () -> {
             if (!Files.exists(restoring())) {
                 close(call);
                 Durable.sync(saving());
                 Files.move(saving(), restoring(), StandardCopyOption.ATOMIC_MOVE);
                 Durable.sync(folder);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot close the older state of volume " + file.volume + ": " + e, e);
-        }
+        });
         core.end(call);
         ProgressWatch restore = call.watch();
         Call patient = Call.of(call.tag(), RESTORE_LIMIT).whileProgressing();

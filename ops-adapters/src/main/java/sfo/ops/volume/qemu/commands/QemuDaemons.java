@@ -1,6 +1,5 @@
 package sfo.ops.volume.qemu.commands;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,6 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
@@ -98,11 +98,7 @@ public record QemuDaemons(
     }
 
     private void removeSocket() throws HostException {
-        try {
-            Files.deleteIfExists(front.socket());
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + front.socket() + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove " + front.socket(), () -> Files.deleteIfExists(front.socket()));
     }
 
     /**

@@ -1,7 +1,6 @@
 package sfo.ops.volume.qemu.daemon;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,6 +14,7 @@ import java.util.function.Consumer;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.Poll;
@@ -657,14 +657,10 @@ public final class CoreDaemon extends StorageDaemon {
         if (pid.isEmpty()) {
             throw new HostException("the core daemon of volume " + volume + " exited: " + lastWords());
         }
-        try {
+        Io.TERSE.run("cannot set the TCP timeout for the mirror of " + volume + " (requires root)", () -> {
             if (Native.boundSilence(pid.getAsLong(), Timings.PRIMARY_TIMEOUT).isEmpty()) {
                 throw new HostException("the core daemon of volume " + volume + " has no TCP socket");
             }
-        } catch (IOException e) {
-            throw new HostException(
-                    "cannot set the TCP timeout for the mirror of " + volume + " (requires root): " + e.getMessage(),
-                    e);
-        }
+        });
     }
 }

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 
 /**
  * The agent's TLS keys as used by its storage daemons, to authenticate both ends of a mirror and to encrypt its
@@ -133,11 +134,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
     }
 
     private void recordHeld(String endpoint, byte[] certificates) throws HostException {
-        try {
-            Files.write(held(endpoint), certificates);
-        } catch (IOException e) {
-            throw new HostException("cannot write " + held(endpoint) + ": " + e, e);
-        }
+        Io.TYPED.run("cannot write " + held(endpoint), () -> Files.write(held(endpoint), certificates));
     }
 
     private byte[] current() throws HostException {
@@ -149,11 +146,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
     }
 
     private static byte[] read(Path file) throws HostException {
-        try {
-            return Files.readAllBytes(file);
-        } catch (IOException e) {
-            throw new HostException("cannot read " + file + ": " + e, e);
-        }
+        return Io.TYPED.get("cannot read " + file, () -> Files.readAllBytes(file));
     }
 
     /**
@@ -215,7 +208,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
     }
 
     private void link(Map<String, Path> links, boolean withDhParameters) throws HostException {
-        try {
+        Io.TERSE.run("cannot link the mirror's keys in " + folder, () -> {
             for (Map.Entry<String, Path> link : links.entrySet()) {
                 Path name = folder.resolve(link.getKey());
                 Files.deleteIfExists(name);
@@ -226,8 +219,6 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
             if (withDhParameters) {
                 Files.writeString(parameters, DH_PARAMETERS);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot link the mirror's keys in " + folder + ": " + e.getMessage(), e);
-        }
+        });
     }
 }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Bundled;
 
 /**
@@ -78,11 +79,7 @@ public final class ErrorHold {
         if (!replicated) {
             disarm();
         } else if (wanted.orElse(false) && states().stream().noneMatch(Files::exists)) {
-            try {
-                Files.createFile(armed);
-            } catch (IOException e) {
-                throw new HostException("cannot create " + armed + ": " + e.getMessage(), e);
-            }
+            Io.TERSE.run("cannot create " + armed, () -> Files.createFile(armed));
         }
         heldSince = isHolding() ? OptionalLong.of(heldSince.orElse(now)) : OptionalLong.empty();
         if (now - heldSince.orElse(now) >= LIMIT.toNanos()) {
@@ -117,11 +114,7 @@ public final class ErrorHold {
 
     private void disarm() throws HostException {
         for (Path state : states()) {
-            try {
-                Files.deleteIfExists(state);
-            } catch (IOException e) {
-                throw new HostException("cannot remove " + state + ": " + e.getMessage(), e);
-            }
+            Io.TERSE.run("cannot remove " + state, () -> Files.deleteIfExists(state));
         }
     }
 

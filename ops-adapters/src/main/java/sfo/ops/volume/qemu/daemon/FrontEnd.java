@@ -1,6 +1,5 @@
 package sfo.ops.volume.qemu.daemon;
 
-import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.volume.fs.Mounts;
@@ -81,7 +81,7 @@ public final class FrontEnd {
         if (!daemon.running()) {
             return;
         }
-        try {
+        Io.TERSE.run("cannot read " + file(), () -> {
             try (InputStream volume = Files.newInputStream(file())) {
                 // Read one byte, because QEMU reconnects and learns the new size only when it has a request.
                 volume.readNBytes(1);
@@ -91,9 +91,7 @@ public final class FrontEnd {
                 call.check("waiting for " + file() + " to grow");
                 Poll.every(Duration.ofMillis(20)).pause();
             }
-        } catch (IOException e) {
-            throw new HostException("cannot read " + file() + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Starts the front end. The core daemon's export must already be open. */
@@ -110,13 +108,11 @@ public final class FrontEnd {
         if (wantsDevice(volume) && isDevice(call)) {
             return;
         }
-        try {
+        Io.TERSE.run("cannot create " + file(), () -> {
             if (!Files.exists(file())) {
                 Files.createFile(file());
             }
-        } catch (IOException e) {
-            throw new HostException("cannot create " + file() + ": " + e.getMessage(), e);
-        }
+        });
         daemon.start(arguments(), call);
     }
 
@@ -187,11 +183,7 @@ public final class FrontEnd {
         forget(call);
         daemon.end(call);
         Mounts.clearDead(exec, file(), call);
-        try {
-            Files.deleteIfExists(file());
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + file() + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove " + file(), () -> Files.deleteIfExists(file()));
     }
 
     /** Fails all pending and future requests, although the volume may still be mounted. */

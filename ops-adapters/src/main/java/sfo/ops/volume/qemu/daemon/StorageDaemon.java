@@ -22,6 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.PidFile;
@@ -134,14 +135,12 @@ public sealed class StorageDaemon permits CoreDaemon {
 
     private void launch(List<String> arguments, Map<String, String> environment, Call call) throws HostException {
         endUnlisted(call);
-        try {
+        Io.TERSE.run("cannot prepare " + folder, () -> {
             Files.createDirectories(folder);
             for (Path left : List.of(pidFile(), monitor(), log())) {
                 Files.deleteIfExists(left);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot prepare " + folder + ": " + e.getMessage(), e);
-        }
+        });
         List<String> argv = new ArrayList<>(List.of(TOOL));
         argv.addAll(arguments);
         argv.addAll(List.of(
@@ -170,7 +169,7 @@ public sealed class StorageDaemon permits CoreDaemon {
     private void startAsIoFlusher(List<String> argv, Map<String, String> environment) throws HostException {
         Map<String, String> variables = new HashMap<>(MALLOC);
         variables.putAll(environment);
-        try {
+        Io.TERSE.run("cannot start the " + name + " daemon in " + folder, () -> {
             if (!Native.startsDisks(true)) {
                 LOG.info("{} may hang when memory runs out: the agent does not have CAP_SYS_RESOURCE", folder);
             }
@@ -179,9 +178,7 @@ public sealed class StorageDaemon permits CoreDaemon {
             } finally {
                 Native.startsDisks(false);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot start the " + name + " daemon in " + folder + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /**
@@ -279,13 +276,11 @@ public sealed class StorageDaemon permits CoreDaemon {
                 POLL.pause();
             }
         }
-        try {
+        Io.TERSE.run("cannot clear " + folder, () -> {
             Files.deleteIfExists(pidFile());
             identity.forget();
             Files.deleteIfExists(monitor());
-        } catch (IOException e) {
-            throw new HostException("cannot clear " + folder + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Kills the daemon and waits for its exit. Completed writes are not lost. */

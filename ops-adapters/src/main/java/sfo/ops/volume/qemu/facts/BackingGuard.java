@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
@@ -57,19 +58,13 @@ public record BackingGuard(
     /** Stores the backing's current identity. */
     public void record(Call call) throws HostException {
         needOpenByDaemon();
-        try {
-            Durable.write(identityFile(), Json.bytes(BackingIdentity.of(exec, backing, call)));
-        } catch (IOException e) {
-            throw new HostException("cannot write " + identityFile() + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run(
+                "cannot write " + identityFile(),
+                () -> Durable.write(identityFile(), Json.bytes(BackingIdentity.of(exec, backing, call))));
     }
 
     public void forget() throws HostException {
-        try {
-            Durable.delete(identityFile());
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + identityFile() + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove " + identityFile(), () -> Durable.delete(identityFile()));
     }
 
     /** Why the backing must not be used; empty if it is the volume's own. */

@@ -1,9 +1,9 @@
 package sfo.ops.volume.qemu.facts;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskContent;
@@ -21,15 +21,13 @@ record BackingIdentity(String device, String content) {
     static BackingIdentity of(Exec exec, Backing backing, Call call) throws HostException {
         DiskContent found = DiskContent.read(exec, backing.path(), backing.volume(), call);
         String content = (found.type() + " " + found.uuid()).strip();
-        try {
-            return new BackingIdentity(
-                    backing.isDevice()
-                            ? DeviceId.of(backing.path())
-                            : INODE + Files.getAttribute(backing.path(), "unix:ino"),
-                    content);
-        } catch (IOException e) {
-            throw new HostException("cannot identify " + backing.path() + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.get(
+                "cannot identify " + backing.path(),
+                () -> new BackingIdentity(
+                        backing.isDevice()
+                                ? DeviceId.of(backing.path())
+                                : INODE + Files.getAttribute(backing.path(), "unix:ino"),
+                        content));
     }
 
     /**

@@ -1,6 +1,5 @@
 package sfo.ops.volume.qemu.facts;
 
-import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
@@ -37,7 +37,7 @@ public record Reservation(Exec exec, Backing backing, Path marker) {
 
     /** Reserves the volume's size if a tenth of the file system stays free. Otherwise the file is sparse. */
     public void make(Call call) throws HostException {
-        try {
+        Io.TYPED.run("cannot reserve the space of " + backing.path(), () -> {
             boolean possible = false;
             if (Files.isRegularFile(backing.path())) {
                 FileStore store = Files.getFileStore(backing.path());
@@ -61,17 +61,11 @@ public record Reservation(Exec exec, Backing backing, Path marker) {
             } else {
                 forget();
             }
-        } catch (IOException e) {
-            throw new HostException("cannot reserve the space of " + backing.path() + ": " + e, e);
-        }
+        });
     }
 
     public void forget() throws HostException {
-        try {
-            Files.deleteIfExists(marker);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + marker + ": " + e, e);
-        }
+        Io.TYPED.run("cannot remove " + marker, () -> Files.deleteIfExists(marker));
     }
 
     /** Whether a write to an unused part of the volume would fail now. */

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
 import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
@@ -42,15 +43,13 @@ public final class VoteHold {
     }
 
     public void set(boolean holds) throws HostException {
-        try {
+        Io.TERSE.run("cannot change " + setting, () -> {
             if (holds && !Files.exists(setting)) {
                 Durable.write(setting, new byte[0]);
             } else if (!holds && Files.exists(setting)) {
                 Durable.delete(setting);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot change " + setting + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Whether the link holds writes. Also true if that cannot be determined. */
@@ -104,11 +103,7 @@ public final class VoteHold {
     }
 
     public void release() throws HostException {
-        try {
-            Files.deleteIfExists(promise);
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + promise + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove " + promise, () -> Files.deleteIfExists(promise));
         onLinkEnded();
         released.signalAll();
     }

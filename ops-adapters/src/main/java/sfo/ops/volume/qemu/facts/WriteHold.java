@@ -1,10 +1,10 @@
 package sfo.ops.volume.qemu.facts;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.protocol.model.Timings;
 
 /**
@@ -22,16 +22,14 @@ public final class WriteHold {
     }
 
     public void set(boolean hold) throws HostException {
-        try {
+        Io.TERSE.run("cannot change " + marker, () -> {
             if (hold) {
                 Files.createDirectories(marker.resolveSibling(""));
                 Files.writeString(marker, "");
             } else {
                 Files.deleteIfExists(marker);
             }
-        } catch (IOException e) {
-            throw new HostException("cannot change " + marker + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Also true if that cannot be determined. */

@@ -1,9 +1,9 @@
 package sfo.ops.volume.qemu.provisioning;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.qemu.commands.BackingProtection;
@@ -23,15 +23,13 @@ public record BackingGrowth(Exec exec, RecordFile file, QemuDisk local, BackingP
             backing.needLargeEnough();
             return;
         }
-        try {
+        Io.TYPED.run("cannot determine the free space for " + backing.path(), () -> {
             long free = Files.getFileStore(backing.path()).getUsableSpace();
             if (free < volume.bytes() - current) {
                 throw new HostException(backing.path() + " needs " + ((volume.bytes() - current) >> 20)
                         + " MiB more, but its file system has " + (free >> 20) + " MiB free");
             }
-        } catch (IOException e) {
-            throw new HostException("cannot determine the free space for " + backing.path() + ": " + e, e);
-        }
+        });
     }
 
     /** The new part of a device is zeroed, so that a scrub finds it equal on both appliances. */

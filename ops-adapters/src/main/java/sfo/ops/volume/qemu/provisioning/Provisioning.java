@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.disk.DiskErrors;
@@ -104,14 +105,12 @@ public record Provisioning(
                 continue;
             }
             Path used = backings.backing(other.group, other.need().volume()).path();
-            try {
+            Io.TERSE.run("cannot compare " + path + " with " + used, () -> {
                 if (Files.exists(used) && Files.exists(path) && Files.isSameFile(used, path)) {
                     throw new HostException(
                             path + " is the backing storage of volume " + other.group + "/" + other.volume);
                 }
-            } catch (IOException e) {
-                throw new HostException("cannot compare " + path + " with " + used + ": " + e.getMessage(), e);
-            }
+            });
         }
     }
 
@@ -244,11 +243,7 @@ public record Provisioning(
         guard.forget();
         vote.set(false);
         keeping.clear();
-        try {
-            clear();
-        } catch (IOException e) {
-            throw new HostException("cannot remove " + folder + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot remove " + folder, () -> clear());
     }
 
     /** Removes sockets, logs and pid files. */
