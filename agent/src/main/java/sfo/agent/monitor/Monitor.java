@@ -29,7 +29,6 @@ import sfo.agent.history.History;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.operations.AlertOperations;
-import sfo.agent.operations.AlertOperations.Delivery;
 import sfo.agent.operations.MonitoringOperations;
 import sfo.agent.rules.alert.Alert;
 import sfo.agent.rules.alert.AlertRules;

@@ -20,7 +20,6 @@ import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
-import sfo.ops.volume.Mirror.OtherSide;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.ResyncGate;
 import sfo.ops.volume.VolumeHealth;

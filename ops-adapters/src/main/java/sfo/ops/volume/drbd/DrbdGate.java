@@ -6,7 +6,6 @@ import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.ResyncGate;
-import sfo.ops.volume.ResyncGate.Marks;
 import sfo.ops.volume.drbd.commands.DrbdHost;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
 import sfo.ops.volume.drbd.facts.DrbdResource;

@@ -12,7 +12,6 @@ import sfo.ops.exec.Poll;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
-import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.disk.DriverRecovery;
 import sfo.ops.volume.drbd.facts.DrbdDisk;

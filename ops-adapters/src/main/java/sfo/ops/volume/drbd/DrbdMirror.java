@@ -24,7 +24,6 @@ import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Mirror;
-import sfo.ops.volume.Mirror.OtherSide;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.ResyncGate;
@@ -56,6 +55,7 @@ import sfo.ops.volume.drbd.provisioning.DrbdSurvey;
 import sfo.ops.volume.drbd.rules.Confirmation;
 import sfo.ops.volume.drbd.rules.Distrust;
 import sfo.ops.volume.drbd.rules.PrimaryRules;
+import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.snapshot.Snapshots;
@@ -169,7 +169,19 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         var lifecycle = new DrbdLifecycle(
                 exec, drbdadm, file, kernel, local, nodeId, invitation, holds, errors, link, protection, older);
         var host = new DrbdHost(
-                exec, drbdadm, file, kernel, local, observer, link, hold, tunnel, older, protection, lifecycle);
+                exec,
+                drbdadm,
+                file,
+                kernel,
+                local,
+                observer,
+                link,
+                hold,
+                tunnel,
+                older,
+                protection,
+                lifecycle,
+                new SplitBrainCopies());
 
         var provisioning = new DrbdProvisioning(
                 exec,

@@ -9,7 +9,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
-import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;

@@ -13,6 +13,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -33,13 +34,13 @@ import sfo.ops.volume.Comparison.LocalCopy;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Mirror;
-import sfo.ops.volume.Mirror.OtherSide;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.Zfs;
@@ -218,7 +219,17 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         var stalls = new StallWatch();
         var retries = new RetryPause();
         var evidence = new LinkEvidence();
-        var local = new QemuDisk(exec, backings, file, folder, core, fuse, front, failedRequests, errors);
+        var local = new QemuDisk(
+                exec,
+                backings,
+                file,
+                folder,
+                core,
+                fuse,
+                front,
+                failedRequests,
+                errors,
+                new AtomicReference<>(Optional.empty()));
         var observer = new QemuObserver(file, core, jobs, vote, stalls, evidence, lookAfter);
 
         var records = new Records(file, observer, errorHold, changed);
@@ -246,7 +257,9 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 protection,
                 link,
                 daemons,
-                older);
+                older,
+                new SplitBrainCopies(),
+                new AtomicReference<>(Optional.empty()));
 
         var provisioning = new Provisioning(
                 exec,

@@ -26,61 +26,25 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /** What the agent does for one volume without being asked. */
-final class QemuUpkeep {
+record QemuUpkeep(
+        VolumeLock lock,
+        RecordFile file,
+        CoreDaemon core,
+        StorageDaemon fuse,
+        ErrorHold errorHold,
+        FailedRequests failedRequests,
+        QemuDisk local,
+        QemuObserver observer,
+        Records records,
+        BackingProtection protection,
+        Function<Volume, OlderCopy> older,
+        QemuHost host,
+        QemuInspection inspection,
+        KeyRenewal renewal,
+        Runnable changed) {
     private static final Logger LOG = LoggerFactory.getLogger(QemuUpkeep.class);
     static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LIMIT = Duration.ofSeconds(10);
-
-    private final VolumeLock lock;
-    private final RecordFile file;
-    private final CoreDaemon core;
-    private final StorageDaemon fuse;
-    private final ErrorHold errorHold;
-    private final FailedRequests failedRequests;
-    private final QemuDisk local;
-    private final QemuObserver observer;
-    private final Records records;
-    private final BackingProtection protection;
-    private final Function<Volume, OlderCopy> older;
-    private final QemuHost host;
-    private final QemuInspection inspection;
-    private final KeyRenewal renewal;
-    private final Runnable changed;
-
-    private boolean exportChecked;
-
-    QemuUpkeep(
-            VolumeLock lock,
-            RecordFile file,
-            CoreDaemon core,
-            StorageDaemon fuse,
-            ErrorHold errorHold,
-            FailedRequests failedRequests,
-            QemuDisk local,
-            QemuObserver observer,
-            Records records,
-            BackingProtection protection,
-            Function<Volume, OlderCopy> older,
-            QemuHost host,
-            QemuInspection inspection,
-            KeyRenewal renewal,
-            Runnable changed) {
-        this.lock = lock;
-        this.file = file;
-        this.core = core;
-        this.fuse = fuse;
-        this.errorHold = errorHold;
-        this.failedRequests = failedRequests;
-        this.local = local;
-        this.observer = observer;
-        this.records = records;
-        this.protection = protection;
-        this.older = older;
-        this.host = host;
-        this.inspection = inspection;
-        this.renewal = renewal;
-        this.changed = changed;
-    }
 
     /** Does nothing while an operation holds the lock, because that updates the record itself. */
     void probe() {
@@ -91,7 +55,7 @@ final class QemuUpkeep {
                 records.updateErrorHold();
                 endRepeatedRead();
                 local.recordPendingErrors(Call.within(LIMIT));
-                checkAdoptedExport();
+                core.sealUnrestrictedExport(Call.within(QemuObserver.TICK));
                 renewal.apply();
                 watchOlderCopy();
                 protectBacking();
@@ -118,14 +82,6 @@ final class QemuUpkeep {
                 && !errorHold.onUnansweredError()) {
             core.failNextRead(Call.within(Duration.ofSeconds(2)));
         }
-    }
-
-    /** Restricts the export of a daemon that 0.4.0 started. */
-    private void checkAdoptedExport() throws HostException {
-        if (!exportChecked && core.running()) {
-            core.sealUnrestrictedExport(Call.within(QemuObserver.TICK));
-        }
-        exportChecked = true;
     }
 
     private void watchOlderCopy() throws HostException {

@@ -2,7 +2,6 @@ package sfo.ops.volume.drbd.commands;
 
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -20,6 +19,7 @@ import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.Rule;
 import sfo.ops.volume.engine.Executor;
+import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
@@ -28,51 +28,21 @@ import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
 /** Runs rules on the real host. */
-public final class DrbdHost {
+public record DrbdHost(
+        Exec exec,
+        Drbdadm drbdadm,
+        RecordFile file,
+        DrbdResource kernel,
+        DrbdDisk local,
+        DrbdObserver observer,
+        DrbdLink link,
+        DrbdHold hold,
+        DrbdTunnel tunnel,
+        DrbdOlderCopy older,
+        DrbdProtection protection,
+        DrbdLifecycle lifecycle,
+        SplitBrainCopies copies) {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdHost.class);
-
-    private final Exec exec;
-    private final Drbdadm drbdadm;
-    private final RecordFile file;
-    private final DrbdResource kernel;
-    private final DrbdDisk local;
-    private final DrbdObserver observer;
-    private final DrbdLink link;
-    private final DrbdHold hold;
-    private final DrbdTunnel tunnel;
-    private final DrbdOlderCopy older;
-    private final DrbdProtection protection;
-    private final DrbdLifecycle lifecycle;
-
-    /** The split-brain copy in progress, if any. */
-    private @Nullable SplitBrainCopy kept;
-
-    public DrbdHost(
-            Exec exec,
-            Drbdadm drbdadm,
-            RecordFile file,
-            DrbdResource kernel,
-            DrbdDisk local,
-            DrbdObserver observer,
-            DrbdLink link,
-            DrbdHold hold,
-            DrbdTunnel tunnel,
-            DrbdOlderCopy older,
-            DrbdProtection protection,
-            DrbdLifecycle lifecycle) {
-        this.exec = exec;
-        this.drbdadm = drbdadm;
-        this.file = file;
-        this.kernel = kernel;
-        this.local = local;
-        this.observer = observer;
-        this.link = link;
-        this.hold = hold;
-        this.tunnel = tunnel;
-        this.older = older;
-        this.protection = protection;
-        this.lifecycle = lifecycle;
-    }
 
     /**
      * The other appliance in a request.
@@ -214,12 +184,10 @@ public final class DrbdHost {
         }
 
         private void saveSplitBrainCopy(MirrorRecord record) throws HostException {
-
-            if (kept == null || kept.failed() || !kept.isOf(record)) {
-                kept = SplitBrainCopy.begin(exec, local.below(record.volume(), call), file.folder(), record, call);
-            }
-            kept.need(call);
-            kept = null;
+            copies.need(
+                    record,
+                    () -> SplitBrainCopy.begin(exec, local.below(record.volume(), call), file.folder(), record, call),
+                    call);
         }
     }
 }

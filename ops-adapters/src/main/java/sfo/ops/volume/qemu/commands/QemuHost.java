@@ -2,8 +2,8 @@ package sfo.ops.volume.qemu.commands;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -14,6 +14,7 @@ import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.engine.Executor;
+import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
@@ -33,63 +34,26 @@ import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
 
 /** Runs the rules' decisions on the real host. */
-public final class QemuHost {
+public record QemuHost(
+        Exec exec,
+        VolumeLock lock,
+        CoreDaemon core,
+        MirrorJobs jobs,
+        FrontEnd front,
+        FileSystemFreeze frozen,
+        VoteHold vote,
+        RetryPause retries,
+        DiskErrors errors,
+        QemuDisk local,
+        QemuObserver observer,
+        Records records,
+        BackingProtection protection,
+        QemuLink link,
+        QemuDaemons daemons,
+        Function<Volume, OlderCopy> older,
+        SplitBrainCopies copies,
+        AtomicReference<Optional<Resync>> resync) {
     private static final Logger LOG = LoggerFactory.getLogger(QemuHost.class);
-
-    private final Exec exec;
-    private final VolumeLock lock;
-    private final CoreDaemon core;
-    private final MirrorJobs jobs;
-    private final FrontEnd front;
-    private final FileSystemFreeze frozen;
-    private final VoteHold vote;
-    private final RetryPause retries;
-    private final DiskErrors errors;
-    private final QemuDisk local;
-    private final QemuObserver observer;
-    private final Records records;
-    private final BackingProtection protection;
-    private final QemuLink link;
-    private final QemuDaemons daemons;
-    private final Function<Volume, OlderCopy> older;
-
-    private volatile @Nullable Resync resync;
-    private @Nullable SplitBrainCopy kept;
-
-    public QemuHost(
-            Exec exec,
-            VolumeLock lock,
-            CoreDaemon core,
-            MirrorJobs jobs,
-            FrontEnd front,
-            FileSystemFreeze frozen,
-            VoteHold vote,
-            RetryPause retries,
-            DiskErrors errors,
-            QemuDisk local,
-            QemuObserver observer,
-            Records records,
-            BackingProtection protection,
-            QemuLink link,
-            QemuDaemons daemons,
-            Function<Volume, OlderCopy> older) {
-        this.exec = exec;
-        this.lock = lock;
-        this.core = core;
-        this.jobs = jobs;
-        this.front = front;
-        this.frozen = frozen;
-        this.vote = vote;
-        this.retries = retries;
-        this.errors = errors;
-        this.local = local;
-        this.observer = observer;
-        this.records = records;
-        this.protection = protection;
-        this.link = link;
-        this.daemons = daemons;
-        this.older = older;
-    }
 
     public void execute(Decision<Command> decision, Call call) throws HostException {
         execute(decision, decision.record().volume(), Mirror.OtherSide.EQUAL, call);
@@ -145,7 +109,7 @@ public final class QemuHost {
         @Override
         public void run(Command command, CopyFacts facts, MirrorRecord goal) throws HostException {
             switch (command.kind()) {
-                case SAVE_SPLIT_BRAIN_COPY -> saveSplitBrainCopy(facts.record().of(volume), call);
+                case SAVE_SPLIT_BRAIN_COPY -> saveSplitBrainCopy(facts.record().of(volume));
                 case OPEN_EXPORT -> daemons.openExport(volume, command.argument(), call);
                 case CLOSE_EXPORT -> daemons.stopExport(call);
                 case FORGET_OUTSIDE_CHANGES -> protection.forgetChanges();
@@ -192,7 +156,7 @@ public final class QemuHost {
                 case START_FULL_COPY -> jobs.startMirror(true, volume.mode(), call);
                 case START_DELTA -> startResync(goal, false);
                 case START_COMPARISON -> startResync(goal, true);
-                case STOP_RESYNC -> stopResync(call);
+                case STOP_RESYNC -> stopResync();
                 case COUNT_FAILURE -> retries.onFailure(System.nanoTime());
                 case KEEP_OLDER_COPY -> older.apply(volume).begin(true, call);
                 case RESUME_OLDER_COPY -> older.apply(volume).begin(false, call);
@@ -210,10 +174,26 @@ public final class QemuHost {
             }
         }
 
+        private void saveSplitBrainCopy(MirrorRecord before) throws HostException {
+            copies.need(
+                    before,
+                    () -> SplitBrainCopy.begin(exec, local.backing(volume), local.keptFolder(volume), before, call),
+                    call);
+        }
+
+        /** The replica stays inconsistent. */
+        private void stopResync() throws HostException {
+            Optional<Resync> current = resync.get();
+            if (current.isPresent()) {
+                current.get().stop(call);
+                resync.set(Optional.empty());
+            }
+        }
+
         private void startResync(MirrorRecord begun, boolean compares) {
             var differences = new Differences(local.backing(volume), errors, replica);
             Resync next = new Resync(exec, core, jobs, front, frozen, lock, this, begun, differences, compares);
-            resync = next;
+            resync.set(Optional.of(next));
             next.start();
         }
 
@@ -229,55 +209,22 @@ public final class QemuHost {
         }
     }
 
-    /** Starts saving a split-brain copy if necessary. Throws while the copy is incomplete, so the caller must retry. */
-    private void saveSplitBrainCopy(MirrorRecord before, Call call) throws HostException {
-        if (kept == null || kept.failed() || !kept.isOf(before)) {
-            stopCopy();
-            kept = SplitBrainCopy.begin(
-                    exec, local.backing(before.volume()), local.keptFolder(before.volume()), before, call);
-        }
-        kept.need(call);
-        stopCopy();
+    public boolean isResyncing() {
+        return resync.get().filter(Resync::underWay).isPresent();
     }
 
-    private void stopCopy() {
-        if (kept != null) {
-            kept.stop();
-        }
-        kept = null;
+    /** The progress in state SYNCING: that of the comparison or delta if either is running, and otherwise of the full copy. */
+    public Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
+        return isResyncing() ? resync.get().map(Resync::progress) : jobs.mirrorProgress(call);
     }
 
     public Optional<String> splitBrainProgress() {
-        return Optional.ofNullable(kept).flatMap(SplitBrainCopy::progress);
-    }
-
-    /** Ends a resync that is under way; the secondary stays inconsistent. */
-    private void stopResync(Call call) throws HostException {
-        Resync current = resync;
-        if (current != null) {
-            current.stop(call);
-            resync = null;
-        }
-    }
-
-    public boolean isResyncing() {
-        return resync != null && resync.underWay();
-    }
-
-    /**
-     * The progress in state SYNCING. Reports the comparison or delta copy if either is running, and otherwise the full
-     * copy.
-     */
-    public Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
-        return resync != null && resync.underWay() ? Optional.of(resync.progress()) : jobs.mirrorProgress(call);
+        return copies.progress();
     }
 
     /** Ends this agent's background work. The daemons and their jobs keep running. Needs no lock. */
     public void release() {
-        Resync current = resync;
-        if (current != null) {
-            current.abandon();
-        }
-        stopCopy();
+        resync.get().ifPresent(Resync::abandon);
+        copies.stop();
     }
 }

@@ -76,6 +76,7 @@ public final class CoreDaemon extends StorageDaemon {
     private static final Poll POLL = Poll.every(Duration.ofMillis(2));
 
     private final DaemonKeys keys;
+    private boolean exportChecked;
 
     public CoreDaemon(Exec exec, Path folder, Consumer<JsonNode> events, DaemonKeys keys) {
         super(exec, folder, "core", events);
@@ -164,11 +165,12 @@ public final class CoreDaemon extends StorageDaemon {
                         call));
     }
 
-    /** Closes an export of an earlier release to new connections, because QEMU cannot restrict a running server. */
+    /** Closes an export of 0.4.0 to new connections, because QEMU cannot restrict a running server. */
     public void sealUnrestrictedExport(Call call) throws HostException {
-        if (exported(call).equals(Optional.of(TO_ANY_CERTIFICATE))) {
+        if (!exportChecked && running() && exported(call).equals(Optional.of(TO_ANY_CERTIFICATE))) {
             keys.refuseNewConnections(this, call);
         }
+        exportChecked = true;
     }
 
     /** Exports the volume to the front end over a Unix socket. */

@@ -21,42 +21,22 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.Volume;
 
-/** One volume's backing, and the errors that it has had. */
-public final class QemuDisk {
-
-    private final Exec exec;
-    private final Backings backings;
-    private final RecordFile file;
-    private final Path folder;
-    private final CoreDaemon core;
-    private final StorageDaemon fuse;
-    private final FrontEnd front;
-    private final FailedRequests failedRequests;
-    private final DiskErrors errors;
-
-    /** The disk whose failure caused the volume to be cut off; empty once the disk responds again. */
-    private final AtomicReference<Optional<DiskProbe>> failedDisk = new AtomicReference<>(Optional.empty());
-
-    public QemuDisk(
-            Exec exec,
-            Backings backings,
-            RecordFile file,
-            Path folder,
-            CoreDaemon core,
-            StorageDaemon fuse,
-            FrontEnd front,
-            FailedRequests failedRequests,
-            DiskErrors errors) {
-        this.exec = exec;
-        this.backings = backings;
-        this.file = file;
-        this.folder = folder;
-        this.core = core;
-        this.fuse = fuse;
-        this.front = front;
-        this.failedRequests = failedRequests;
-        this.errors = errors;
-    }
+/**
+ * One volume's backing, and the errors that it has had.
+ *
+ * @param failedDisk the disk whose failure caused the volume to be cut off; empty once the disk responds again
+ */
+public record QemuDisk(
+        Exec exec,
+        Backings backings,
+        RecordFile file,
+        Path folder,
+        CoreDaemon core,
+        StorageDaemon fuse,
+        FrontEnd front,
+        FailedRequests failedRequests,
+        DiskErrors errors,
+        AtomicReference<Optional<DiskProbe>> failedDisk) {
 
     public Backing backing(Volume volume) {
         return backings.backing(file.group, volume);
