@@ -38,6 +38,7 @@ import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.FenceDevices;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.control.Views.DossierView;
@@ -48,6 +49,7 @@ import sfo.protocol.model.Endpoints;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Missing;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Timings;
@@ -99,7 +101,7 @@ final class Assessor {
                         .toCompletableFuture();
         CompletionStage<Void> asked =
                 ask.prove() && recent.isEmpty() ? afterProbesSent() : CompletableFuture.completedFuture(null);
-        CompletionStage<List<String>> lacking =
+        CompletionStage<List<Missing>> lacking =
                 asked.thenCompose(now -> around.runner().blocking(() -> lacks(served(ask, known))));
         CompletionStage<Optional<Reason>> fence = fence(ask, lastSign);
         return around.backups()
@@ -189,9 +191,9 @@ final class Assessor {
             Optional<String> flaw,
             Map<String, Mirror.Found> found,
             List<NicView> nics,
-            List<String> lacks,
+            List<Missing> lacks,
             List<Reason> reasons) {
-        Inspection lacking(List<String> what) {
+        Inspection lacking(List<Missing> what) {
             return new Inspection(group, flaw, found, nics, what, reasons);
         }
 
@@ -250,9 +252,9 @@ final class Assessor {
     }
 
     /** This host's missing prerequisites for the group, without duplicates. */
-    private List<String> lacks(GroupDefinition group) {
+    private List<Missing> lacks(GroupDefinition group) {
         return around.host().lacks(plugin -> Prerequisites.uses(group, plugin)).stream()
-                .map(lack -> lack.what() + ": " + lack.mend())
+                .map(Lack::missing)
                 .distinct()
                 .toList();
     }

@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
@@ -76,7 +77,7 @@ public final class VolumeServices implements ServiceRuns {
     }
 
     /** The missing tools that only some kinds of service need. */
-    public static List<String> lacks() {
+    public static List<Lack> lacks() {
         return Copying.lacks();
     }
 

@@ -21,6 +21,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.FenceDevices;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
+import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
 import sfo.ops.api.ServiceRuns;
@@ -304,8 +305,7 @@ public final class EmbeddedHost implements HostWithDirectories, AutoCloseable {
         List<Views.PluginView> all = new ArrayList<>();
         adapters()
                 .forEach(a -> all.add(new Views.PluginView(a.kind().getSimpleName(), "embedded", "", true, List.of())));
-        List<String> lacks = VolumeServices.lacks();
-        all.add(new Views.PluginView(AutoService.COPYING, "embedded", "", lacks.isEmpty(), lacks));
+        all.add(Lack.plugin(AutoService.COPYING, "embedded", VolumeServices.lacks()));
         all.addAll(fences.plugins());
         return all;
     }

@@ -29,7 +29,7 @@ public final class Tools {
         }
         new TreeMap<>(packages).forEach((tool, owner) -> {
             if (Exec.find(tool).isEmpty()) {
-                lacks.add(new Lack("the command " + tool, "apt-get install " + owner));
+                lacks.add(Lack.install("the command " + tool, owner));
             }
         });
         if (fuse && !Files.exists(Path.of("/dev/fuse"))) {

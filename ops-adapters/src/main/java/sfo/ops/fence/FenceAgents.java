@@ -122,7 +122,7 @@ public final class FenceAgents implements FenceDevices {
     }
 
     private static Lack lack(String agent) {
-        return new Lack(agent, "apt-get install fence-agents");
+        return Lack.install(agent, "fence-agents");
     }
 
     /** Lists each configured fence agent once. */
@@ -133,8 +133,7 @@ public final class FenceAgents implements FenceDevices {
                 .sorted()
                 .map(agent -> {
                     boolean there = programs.apply(agent).isPresent();
-                    String lacks = lack(agent).what() + ": " + lack(agent).mend();
-                    return new PluginView(agent, "fence", "", there, there ? List.of() : List.of(lacks));
+                    return Lack.plugin(agent, "fence", there ? List.of() : List.of(lack(agent)));
                 })
                 .toList();
     }

@@ -420,24 +420,23 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         List<PluginView> all = new ArrayList<>();
         families.forEach((family, adapters) -> {
             for (Adapter<? extends Resource> adapter : adapters) {
-                all.add(plugin(adapter.kind().getSimpleName(), family, adapter.lacks()));
+                all.add(Lack.plugin(adapter.kind().getSimpleName(), family, adapter.lacks()));
             }
         });
-        List<String> lacks = VolumeServices.lacks();
-        all.add(new PluginView(AutoService.COPYING, "auto-service", "", lacks.isEmpty(), lacks));
+        all.add(Lack.plugin(AutoService.COPYING, "auto-service", VolumeServices.lacks()));
         all.addAll(fences.plugins());
         choices()
-                .forEach(choice -> all.add(
-                        plugin(choice.name(), choice.family(), choice.lacks().get())));
+                .forEach(choice -> all.add(Lack.plugin(
+                        choice.name(), choice.family(), choice.lacks().get())));
         // List these optional features as separate plugins, so that their absence does not block a failover of shares.
-        all.add(plugin(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", InstalledModules.lacks()));
-        all.add(plugin(ContinuousShares.PLUGIN, "share", PersistentHandles.lacks()));
+        all.add(Lack.plugin(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", InstalledModules.lacks()));
+        all.add(Lack.plugin(ContinuousShares.PLUGIN, "share", PersistentHandles.lacks()));
         Map<String, List<Lack>> ofVolumes = new TreeMap<>(snapshots.lacks());
         ofVolumes.put(Volume.DRBD_PLUGIN, DrbdMirror.lacks());
         ofVolumes.put(Volume.RESERVATIONS_PLUGIN, SharedDisk.reservationLacks());
         ofVolumes.put(Volume.SESSIONS_PLUGIN, SharedDisk.sessionLacks());
         ofVolumes.put(Volume.NBD_PLUGIN, QemuMirror.nbdLacks());
-        ofVolumes.forEach((name, lacking) -> all.add(plugin(name, "volume", lacking)));
+        ofVolumes.forEach((name, lacking) -> all.add(Lack.plugin(name, "volume", lacking)));
         return all;
     }
 
@@ -640,11 +639,6 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         return domains.join(join, state, call);
     }
 
-    private static PluginView plugin(String name, String family, List<Lack> lacks) {
-        List<String> words = lacks.stream().map(LinuxHost::words).toList();
-        return new PluginView(name, family, "", words.isEmpty(), words);
-    }
-
     @Override
     public String version(PluginView plugin) {
         return Versions.of(plugin, exec);
@@ -653,10 +647,6 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
     @Override
     public List<StorageView> storage(Predicate<String> kinds, Call call) {
         return found.list(kinds, call);
-    }
-
-    private static String words(Lack lack) {
-        return lack.what() + ": " + lack.mend();
     }
 
     @Override

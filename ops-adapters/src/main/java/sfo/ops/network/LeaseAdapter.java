@@ -46,9 +46,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
 
     @Override
     public List<Lack> lacks() {
-        return Exec.find("nft").isPresent()
-                ? List.of()
-                : List.of(new Lack("the command nft", "apt-get install nftables"));
+        return Exec.find("nft").isPresent() ? List.of() : List.of(Lack.install("the command nft", "nftables"));
     }
 
     @Override

@@ -33,7 +33,7 @@ final class Needs {
         List<Lack> lacks = new ArrayList<>();
         boolean ip = Exec.find("ip").isPresent();
         if (!ip) {
-            lacks.add(new Lack("the command ip", "apt-get install iproute2"));
+            lacks.add(Lack.install("the command ip", "iproute2"));
         }
         BigInteger have = capabilities();
         List<String> without = CAPABILITIES.entrySet().stream()

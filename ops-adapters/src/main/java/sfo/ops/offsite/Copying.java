@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
+import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.listing.Entry;
 import sfo.ops.path.Held;
@@ -52,8 +53,8 @@ public final class Copying {
         this.place = place;
     }
 
-    public static List<String> lacks() {
-        return Exec.find("rsync").isPresent() ? List.of() : List.of("the command rsync: apt-get install rsync");
+    public static List<Lack> lacks() {
+        return Exec.find("rsync").isPresent() ? List.of() : List.of(Lack.install("the command rsync", "rsync"));
     }
 
     Path source(String group, AutoService service) throws HostException {
@@ -79,7 +80,7 @@ public final class Copying {
      */
     public void check(String group, AutoService service) throws HostException {
         if (!lacks().isEmpty()) {
-            throw new HostException("missing " + String.join(", ", lacks()));
+            throw new HostException("missing " + lacks().getFirst().sentence());
         }
         Path source = source(group, service);
         Destination to = Destination.parse(service.destination());

@@ -189,7 +189,9 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
                 service,
                 hasImages() && !isSavedFiles(id) ? Optional.of(self) : Optional.empty(),
                 isMounted(id) ? Optional.of(point(id).toString()) : Optional.empty(),
-                id);
+                id,
+                Optional.empty(),
+                Optional.empty());
     }
 
     Instant takenAt(String id, Call call) throws IOException, HostException {

@@ -34,31 +34,6 @@ public record SnapshotView(
 
     public static final String OTHER = "other";
 
-    /** A view without the details that {@link #withDetails} adds. */
-    public SnapshotView(
-            String group,
-            String volume,
-            String name,
-            Instant takenAt,
-            String origin,
-            Optional<String> service,
-            Optional<String> appliance,
-            Optional<String> mountedAt,
-            String id) {
-        this(
-                group,
-                volume,
-                name,
-                takenAt,
-                origin,
-                service,
-                appliance,
-                mountedAt,
-                id,
-                Optional.empty(),
-                Optional.empty());
-    }
-
     public SnapshotView withDetails(Optional<Long> size, Optional<String> undoes) {
         return new SnapshotView(group, volume, name, takenAt, origin, service, appliance, mountedAt, id, size, undoes);
     }

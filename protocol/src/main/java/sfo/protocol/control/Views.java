@@ -16,6 +16,7 @@ import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Missing;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.plan.Phase;
@@ -436,10 +437,30 @@ public final class Views {
         }
     }
 
-    /** A plugin with its installed version. {@code lacks} lists the missing prerequisites and how to install them. */
-    public record PluginView(String name, String family, String version, boolean usable, List<String> lacks) {
+    /**
+     * A plugin with its installed version.
+     *
+     * @param lacks a sentence for each missing prerequisite, with its remedy
+     * @param missing the same prerequisites as data; release 0.4.0 sends none
+     */
+    public record PluginView(
+            String name,
+            String family,
+            String version,
+            boolean usable,
+            List<String> lacks,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Missing> missing) {
+        public PluginView {
+            missing = Objects.requireNonNullElse(missing, List.of());
+        }
+
+        /** A plugin whose missing prerequisites name no packages. */
+        public PluginView(String name, String family, String version, boolean usable, List<String> lacks) {
+            this(name, family, version, usable, lacks, List.of());
+        }
+
         public PluginView in(String found) {
-            return new PluginView(name, family, found, usable, lacks);
+            return new PluginView(name, family, found, usable, lacks, missing);
         }
     }
 }

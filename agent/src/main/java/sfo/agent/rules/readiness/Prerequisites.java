@@ -1,14 +1,10 @@
 package sfo.agent.rules.readiness;
 
 import java.lang.module.ModuleDescriptor.Version;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.SurveyView;
@@ -21,6 +17,7 @@ import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Missing;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
@@ -31,11 +28,6 @@ import sfo.protocol.model.Volume;
 
 /** Decides which plugins a group needs, and reports what is missing on an appliance with a single install command. */
 public final class Prerequisites {
-
-    private static final String INSTALL = "apt-get install ";
-
-    /** Surveys carry a missing prerequisite as "what: remedy". A remark in parentheses may follow the packages. */
-    private static final Pattern INSTALLABLE = Pattern.compile("(.*): " + INSTALL + "([a-z0-9+. -]+?)( \\(.*\\))?");
 
     /** A failover can succeed without these. */
     private static final Set<String> OPTIONAL = Set.of(
@@ -207,31 +199,32 @@ public final class Prerequisites {
         return reason(survey.appliance(), lacks(survey, needed), weight);
     }
 
-    private static List<String> lacks(SurveyView survey, Predicate<PluginView> needed) {
+    private static List<Missing> lacks(SurveyView survey, Predicate<PluginView> needed) {
         return survey.plugins().stream()
                 .filter(needed)
-                .flatMap(plugin -> plugin.lacks().stream())
+                .flatMap(Prerequisites::lacks)
                 .toList();
     }
 
+    /** The previous release sends only sentences, which are shown as they are. */
+    private static Stream<Missing> lacks(PluginView plugin) {
+        return plugin.missing().isEmpty()
+                ? plugin.lacks().stream().map(sentence -> new Missing(sentence, List.of()))
+                : plugin.missing().stream();
+    }
+
     /** Combines everything that an appliance lacks into one reason. */
-    static Optional<Reason> reason(String appliance, List<String> lacks, Weight weight) {
+    static Optional<Reason> reason(String appliance, List<Missing> lacks, Weight weight) {
         if (lacks.isEmpty()) {
             return Optional.empty();
         }
-        Set<String> items = new LinkedHashSet<>();
-        Set<String> packages = new TreeSet<>();
-        for (String lack : lacks) {
-            Matcher installable = INSTALLABLE.matcher(lack);
-            if (installable.matches()) {
-                String remark = installable.group(3);
-                items.add(installable.group(1) + (remark == null ? "" : " from " + installable.group(2) + remark));
-                packages.addAll(List.of(installable.group(2).split(" ")));
-            } else {
-                items.add(lack);
-            }
-        }
-        String command = packages.isEmpty() ? "sfo plugin list" : INSTALL + String.join(" ", packages);
+        List<String> items = lacks.stream().map(Missing::text).distinct().toList();
+        List<String> packages = lacks.stream()
+                .flatMap(lack -> lack.packages().stream())
+                .distinct()
+                .sorted()
+                .toList();
+        String command = packages.isEmpty() ? "sfo plugin list" : "apt-get install " + String.join(" ", packages);
         return Optional.of(ReasonCode.ADAPTER_LACKS.as(
                 weight, appliance + " lacks " + String.join(", ", items), "on " + appliance + ", run: " + command));
     }

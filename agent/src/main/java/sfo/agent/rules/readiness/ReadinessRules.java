@@ -15,6 +15,7 @@ import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Missing;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
@@ -47,7 +48,7 @@ public final class ReadinessRules {
             Optional<Instant> death,
             Optional<String> backup,
             List<String> devices,
-            List<String> lacks) {}
+            List<Missing> lacks) {}
 
     public static List<Reason> assess(Input in) {
         List<Reason> reasons = new ArrayList<>();

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.readiness.Prerequisites;
+import sfo.ops.api.Lack;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.FailoverInterface;
@@ -277,8 +278,7 @@ class DefinitionRulesTest {
     @Test
     void onlyAGroupWithTargetsNeedsTheirServer() {
         Views.NicView nic = new Views.NicView("eth0", "02:00:00:00:00:01", true, List.of(), "free");
-        Views.PluginView tgt =
-                new Views.PluginView("IscsiServer", "target", "", false, List.of("tgtd: apt-get install tgt"));
+        Views.PluginView tgt = Lack.plugin("IscsiServer", "target", List.of(Lack.install("tgtd", "tgt")));
         Views.SurveyView a = Make.surveyView("a", List.of(nic), List.of(tgt));
         Views.SurveyView b = Make.surveyView("b", List.of(nic), List.of());
         assertThat(DefinitionRules.flaws(GROUP, List.of(a, b))).isEmpty();

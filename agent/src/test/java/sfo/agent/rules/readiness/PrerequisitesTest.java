@@ -8,6 +8,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.definition.GroupSetting;
+import sfo.ops.api.Lack;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.Feature;
@@ -22,11 +23,12 @@ class PrerequisitesTest {
     private static final GroupDefinition SMB_ON_EXT4 = Sample.group()
             .withVolumes(List.of(Sample.on(Volume.FileSystem.EXT4, Sample.volume("tank"))))
             .withShares(List.of(Sample.smb("docs", 1)));
-    private static final PluginView NO_XFS = lacking(Volume.XFS_PLUGIN, "mkfs.xfs: apt-get install xfsprogs");
-    private static final PluginView NO_GANESHA = lacking(
+    private static final PluginView NO_XFS =
+            Lack.plugin(Volume.XFS_PLUGIN, "any", List.of(Lack.install("mkfs.xfs", "xfsprogs")));
+    private static final PluginView NO_GANESHA = Lack.plugin(
             "NfsServer",
-            "ganesha.nfsd: apt-get install nfs-ganesha nfs-ganesha-vfs",
-            "rpcbind: apt-get install rpcbind");
+            "any",
+            List.of(Lack.install("ganesha.nfsd", "nfs-ganesha nfs-ganesha-vfs"), Lack.install("rpcbind", "rpcbind")));
 
     private static PluginView lacking(String plugin, String... lacks) {
         return new PluginView(plugin, "any", "", false, List.of(lacks));
@@ -88,11 +90,26 @@ class PrerequisitesTest {
     void remarksAndOtherRemediesStayOutOfTheCommand() {
         Reason reason = Prerequisites.reason(
                         "b",
-                        List.of("zpool: apt-get install zfsutils-linux (or zfs-fuse)", "/dev/fuse: modprobe fuse"),
+                        List.of(
+                                Lack.install("zpool", "zfsutils-linux")
+                                        .or("zfs-fuse")
+                                        .missing(),
+                                new Lack("/dev/fuse", "modprobe fuse").missing()),
                         Weight.BLOCKS)
                 .orElseThrow();
         assertThat(reason.mend()).endsWith("apt-get install zfsutils-linux");
-        assertThat(reason.text()).contains("zfs-fuse", "modprobe fuse");
+        assertThat(reason.text())
+                .isEqualTo("b lacks zpool from zfsutils-linux (or zfs-fuse), /dev/fuse: modprobe fuse");
+    }
+
+    @Test
+    void thePreviousReleaseGetsSentencesAndItsOwnAreShownAsTheyAre() {
+        assertThat(NO_XFS.lacks()).containsExactly("mkfs.xfs: apt-get install xfsprogs");
+        Reason reason = Prerequisites.missing(
+                        survey(lacking("Xfs", NO_XFS.lacks().getFirst())), _ -> true, Weight.BLOCKS)
+                .orElseThrow();
+        assertThat(reason.text()).isEqualTo("b lacks mkfs.xfs: apt-get install xfsprogs");
+        assertThat(reason.mend()).isEqualTo("on b, run: sfo plugin list");
     }
 
     @Test

@@ -23,6 +23,7 @@ import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Missing;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Terms;
@@ -221,7 +222,7 @@ class ReadinessTest {
                 Optional.of(NOON),
                 Optional.of("its checksum is wrong"),
                 List.of("eth7"),
-                List.of("samba is not installed"))));
+                List.of(new Missing("samba is not installed", List.of())))));
         broken.add(ReadinessRules.startedAtBoot("b", "/etc/fstab:3: tank"));
         assertThat(broken)
                 .extracting(Reason::code)

@@ -22,6 +22,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Missing;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Timings;
@@ -82,7 +83,7 @@ class ReasonsTest {
                         AT_NOON,
                         Optional.empty(),
                         List.of("eth0"),
-                        List.of("smbd"))))
+                        List.of(new Missing("smbd", List.of())))))
                 .satisfiesExactly(
                         Says.reason(
                                 "NIC-MISSING",

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.rules.Sample;
-import sfo.protocol.control.Views.PluginView;
+import sfo.ops.api.Lack;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Feature;
@@ -18,13 +18,13 @@ import sfo.protocol.model.Volume;
 import sfo.testing.Make;
 
 class SmbModulePrerequisitesTest {
-    private static final List<String> LACKS = List.of("Samba's VFS modules: apt-get install samba-vfs-modules");
+    private static final List<Lack> LACKS = List.of(Lack.install("Samba's VFS modules", "samba-vfs-modules"));
     private static final SurveyView WITHOUT_MODULES = new SurveyView(
             "b",
             List.of(),
             List.of(
-                    new PluginView(SmbModules.PLUGIN, "share", "", false, LACKS),
-                    new PluginView(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", "", false, LACKS)),
+                    Lack.plugin(SmbModules.PLUGIN, "share", LACKS),
+                    Lack.plugin(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", LACKS)),
             false,
             List.of("a"),
             List.of(),

@@ -89,7 +89,8 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
 
     private List<SiteCopies.Copy> find(String group, String location, boolean earlier, Call call) throws HostException {
         if (!VolumeServices.lacks().isEmpty()) {
-            throw new HostException("this appliance lacks " + String.join(", ", VolumeServices.lacks()));
+            throw new HostException(
+                    "this appliance lacks " + VolumeServices.lacks().getFirst().sentence());
         }
         CopySource source = source(location);
         List<SiteCopies.Copy> all;

@@ -15,7 +15,7 @@ import sfo.ops.exec.Tools;
  */
 final class PortMapper {
     private static final Path SERVICES = Path.of("/etc/services");
-    private static final Lack NO_SERVICES = new Lack(SERVICES + ", which rpcbind needs", "apt-get install netbase");
+    private static final Lack NO_SERVICES = Lack.install(SERVICES + ", which rpcbind needs", "netbase");
 
     private PortMapper() {}
 

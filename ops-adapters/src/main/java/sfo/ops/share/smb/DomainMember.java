@@ -48,7 +48,7 @@ public final class DomainMember {
     public static List<Lack> lacks() {
         List<Lack> lacks = Tools.lacks(Map.of("winbindd", "winbind", "net", "samba-common-bin"));
         if (Architecture.libraryPaths("libnss_winbind.so.2").stream().noneMatch(Files::exists)) {
-            lacks.add(new Lack("the library libnss_winbind.so.2", "apt-get install libnss-winbind"));
+            lacks.add(Lack.install("the library libnss_winbind.so.2", "libnss-winbind"));
         }
         return lacks;
     }

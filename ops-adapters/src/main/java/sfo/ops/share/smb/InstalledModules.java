@@ -69,7 +69,7 @@ public final class InstalledModules {
     public static List<Lack> lacks() {
         return has(PreviousVersions.MODULE) && SmbOptions.MODULES.stream().allMatch(InstalledModules::has)
                 ? List.of()
-                : List.of(new Lack("Samba's VFS modules", "apt-get install samba-vfs-modules"));
+                : List.of(Lack.install("Samba's VFS modules", "samba-vfs-modules"));
     }
 
     /** The directories from which a running server loads modules. */

@@ -79,10 +79,11 @@ public final class Zfs {
      * @param others further required tools, each with its package
      */
     public List<Lack> lacks(Map<String, String> others) {
-        String either = "zfsutils-linux (or zfs-fuse, without a kernel module)";
         Map<String, String> tools = new HashMap<>(others);
-        List.of("zpool", "zfs", "zdb").forEach(tool -> tools.put(tool, either));
+        List.of("zpool", "zfs", "zdb").forEach(tool -> tools.put(tool, "zfsutils-linux"));
         List<Lack> lacks = Tools.lacks(tools, false);
+        lacks.replaceAll(lack ->
+                lack.packages().contains("zfsutils-linux") ? lack.or("zfs-fuse, without a kernel module") : lack);
         if (lacks.isEmpty()) {
             try {
                 pools(Call.within(ANSWERS));
