@@ -13,7 +13,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -52,6 +51,7 @@ import sfo.ops.volume.qemu.commands.QemuDaemons;
 import sfo.ops.volume.qemu.commands.QemuHost;
 import sfo.ops.volume.qemu.commands.QemuLink;
 import sfo.ops.volume.qemu.commands.Records;
+import sfo.ops.volume.qemu.commands.Resyncs;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.ErrorHold;
@@ -61,6 +61,7 @@ import sfo.ops.volume.qemu.daemon.FuseExport;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.facts.Backings;
+import sfo.ops.volume.qemu.facts.FailedDisk;
 import sfo.ops.volume.qemu.facts.LinkEvidence;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
@@ -219,17 +220,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         var stalls = new StallWatch();
         var retries = new RetryPause();
         var evidence = new LinkEvidence();
-        var local = new QemuDisk(
-                exec,
-                backings,
-                file,
-                folder,
-                core,
-                fuse,
-                front,
-                failedRequests,
-                errors,
-                new AtomicReference<>(Optional.empty()));
+        var local =
+                new QemuDisk(exec, backings, file, folder, core, fuse, front, failedRequests, errors, new FailedDisk());
         var observer = new QemuObserver(file, core, jobs, vote, stalls, evidence, lookAfter);
 
         var records = new Records(file, observer, errorHold, changed);
@@ -259,7 +251,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 daemons,
                 older,
                 new SplitBrainCopies(),
-                new AtomicReference<>(Optional.empty()));
+                new Resyncs());
 
         var provisioning = new Provisioning(
                 exec,

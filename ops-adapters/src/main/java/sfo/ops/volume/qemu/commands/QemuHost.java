@@ -2,7 +2,6 @@ package sfo.ops.volume.qemu.commands;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +51,7 @@ public record QemuHost(
         QemuDaemons daemons,
         Function<Volume, OlderCopy> older,
         SplitBrainCopies copies,
-        AtomicReference<Optional<Resync>> resync) {
+        Resyncs resyncs) {
     private static final Logger LOG = LoggerFactory.getLogger(QemuHost.class);
 
     public void execute(Decision<Command> decision, Call call) throws HostException {
@@ -156,7 +155,7 @@ public record QemuHost(
                 case START_FULL_COPY -> jobs.startMirror(true, volume.mode(), call);
                 case START_DELTA -> startResync(goal, false);
                 case START_COMPARISON -> startResync(goal, true);
-                case STOP_RESYNC -> stopResync();
+                case STOP_RESYNC -> resyncs.stop(call);
                 case COUNT_FAILURE -> retries.onFailure(System.nanoTime());
                 case KEEP_OLDER_COPY -> older.apply(volume).begin(true, call);
                 case RESUME_OLDER_COPY -> older.apply(volume).begin(false, call);
@@ -181,20 +180,9 @@ public record QemuHost(
                     call);
         }
 
-        /** The replica stays inconsistent. */
-        private void stopResync() throws HostException {
-            Optional<Resync> current = resync.get();
-            if (current.isPresent()) {
-                current.get().stop(call);
-                resync.set(Optional.empty());
-            }
-        }
-
         private void startResync(MirrorRecord begun, boolean compares) {
             var differences = new Differences(local.backing(volume), errors, replica);
-            Resync next = new Resync(exec, core, jobs, front, frozen, lock, this, begun, differences, compares);
-            resync.set(Optional.of(next));
-            next.start();
+            resyncs.start(new Resync(exec, core, jobs, front, frozen, lock, this, begun, differences, compares));
         }
 
         @Override
@@ -210,12 +198,13 @@ public record QemuHost(
     }
 
     public boolean isResyncing() {
-        return resync.get().filter(Resync::underWay).isPresent();
+        return resyncs.underWay().isPresent();
     }
 
     /** The progress in state SYNCING: that of the comparison or delta if either is running, and otherwise of the full copy. */
     public Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
-        return isResyncing() ? resync.get().map(Resync::progress) : jobs.mirrorProgress(call);
+        Optional<ResyncProgress> own = resyncs.underWay().map(Resync::progress);
+        return own.isPresent() ? own : jobs.mirrorProgress(call);
     }
 
     public Optional<String> splitBrainProgress() {
@@ -224,7 +213,7 @@ public record QemuHost(
 
     /** Ends this agent's background work. The daemons and their jobs keep running. Needs no lock. */
     public void release() {
-        resync.get().ifPresent(Resync::abandon);
+        resyncs.underWay().ifPresent(Resync::abandon);
         copies.stop();
     }
 }

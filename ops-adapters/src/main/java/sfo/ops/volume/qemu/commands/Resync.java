@@ -27,7 +27,7 @@ import sfo.protocol.model.Volume;
  * system is frozen briefly for the last part. Correctness does not depend on the freeze: the dirty bitmap must confirm
  * that no write was missed. If it does not, the whole volume is copied.
  */
-public final class Resync {
+final class Resync {
     private static final Logger LOG = LoggerFactory.getLogger(Resync.class);
 
     /**

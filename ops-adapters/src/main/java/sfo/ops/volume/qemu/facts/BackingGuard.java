@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -30,12 +29,7 @@ import sfo.protocol.model.Volume;
  * volume locked.
  */
 public record BackingGuard(
-        Exec exec,
-        RecordFile file,
-        CoreDaemon core,
-        Path folder,
-        AtomicReference<Optional<DiskProbe>> failedDisk,
-        Backing backing) {
+        Exec exec, RecordFile file, CoreDaemon core, Path folder, FailedDisk failedDisk, Backing backing) {
 
     /** Throws if the backing holds data. */
     public void needEmpty(Call call) throws HostException {

@@ -3,7 +3,6 @@ package sfo.ops.volume.qemu.facts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -21,11 +20,7 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.Volume;
 
-/**
- * One volume's backing, and the errors that it has had.
- *
- * @param failedDisk the disk whose failure caused the volume to be cut off; empty once the disk responds again
- */
+/** One volume's backing, and the errors that it has had. */
 public record QemuDisk(
         Exec exec,
         Backings backings,
@@ -36,7 +31,7 @@ public record QemuDisk(
         FrontEnd front,
         FailedRequests failedRequests,
         DiskErrors errors,
-        AtomicReference<Optional<DiskProbe>> failedDisk) {
+        FailedDisk failedDisk) {
 
     public Backing backing(Volume volume) {
         return backings.backing(file.group, volume);
