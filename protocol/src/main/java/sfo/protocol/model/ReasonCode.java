@@ -272,8 +272,8 @@ public enum ReasonCode {
             Weight.LOSSY),
     DRBD_HANDLER_OFF(
             Area.STORAGE,
-            "The DRBD module runs no handler, so a [failed disk](../storage/drbd.md#a-failed-disk) is not recorded",
-            "Set the module parameter `usermode_helper` to `/sbin/drbdadm`",
+            "The DRBD module or resource runs no handler, so a [failed disk](../storage/drbd.md#a-failed-disk) is not recorded",
+            "Set the module parameter `usermode_helper` to `/sbin/drbdadm`, or run `drbdadm adjust`, as the reason says",
             Weight.WARNS),
     DRBD_MAY_STALL(
             Area.STORAGE,
