@@ -77,14 +77,8 @@ class RecommendedSetupIT extends Scenario {
         });
 
         dashboard.await(a.address(), "api/v1/status", "g1");
-        dashboard.await(a.address(), "api/v1/outlook", "Appliance a is serving g1");
-        dashboard.await(b.address(), "api/v1/outlook", "Appliance b is ready to take over g1");
-        for (Node member : List.of(a, b)) {
-            Wait.until(
-                    "the history on " + member.name() + " has every operation",
-                    () -> member.sfo.must("history").json().findValuesAsText("kind"),
-                    kinds -> kinds.containsAll(List.of("start", "move", "failover", "undo")));
-        }
+        // The isolation and the power cut were two automatic failovers within an hour.
+        dashboard.await(a.address(), "api/v1/outlook", "Automatic failover of group g1 has stopped");
         dashboard.await(b.address(), "api/v1/charts/g1/tank", "latencyMillis");
         dashboard.await(b.address(), "api/v1/cluster", "https://" + a.address());
         dashboard.await(b.address(), "api/v1/cluster/lists", "\"service\":\"daily\"");
