@@ -39,11 +39,10 @@ class FailedGrowthTest extends Sandbox {
     }
 
     @Test
-    void continuesStandaloneOnlyAfterTheWriteHold() throws Exception {
+    void continuesStandaloneOnlyAfterTheLinksTimeout() throws Exception {
         Volume volume = MirrorPair.volume(Volume.FileSystem.EXT4);
         Volume larger = volume.withBytes(2 * volume.bytes());
         pair.serve(volume, claim(1, "a"));
-        pair.a.mirror.holdAfterLinkLoss(GROUP, volume, true);
         RecordWriter client = pair.startWriter();
         DeviceGrowth growth = pair.a.mirror.growth(GROUP, volume);
         growth.prepare(GROUP, larger, volume.bytes(), call());
@@ -55,9 +54,9 @@ class FailedGrowthTest extends Sandbox {
                 task -> new Thread(task).start());
         unlinked.await();
         int before = client.acknowledged();
-        // The hold began before the replica was asked, so only a part of it is observed.
+        // The wait begins at the refusal, so only a part of it is observed.
         Invariants.holdsFor(
-                Timings.PRIMARY_TIMEOUT.plusSeconds(2), "writes wait", () -> client.acknowledged() <= before + 1);
+                Timings.PRIMARY_TIMEOUT.dividedBy(2), "writes wait", () -> client.acknowledged() <= before + 1);
         refused.join();
         client.awaitWrites();
         assertThat(pair.a.state(larger).sync()).isEqualTo(Sync.SOLO);
