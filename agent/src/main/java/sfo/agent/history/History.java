@@ -156,10 +156,10 @@ public final class History implements AutoCloseable {
                 if (Files.getFileStore(data).getUsableSpace() - content.length < LEFT_FREE) {
                     throw new IOException("the disk is nearly full, and the journal needs what is left");
                 }
-                if (unreadable) {
+                if (unreadable && Files.exists(file)) {
                     Files.move(file, data.resolve("history." + run + ".unreadable"));
-                    unreadable = false;
                 }
+                unreadable = false;
                 Durable.write(file, content);
             }
         } catch (IOException e) {

@@ -54,6 +54,18 @@ class HistoryTest {
     }
 
     @Test
+    void rowsAreStoredAfterAnUnreadableFileWasRemoved(@TempDir Path data) throws IOException {
+        Path file = Files.writeString(data.resolve("history.json"), "{");
+        try (History history = new History("a", data)) {
+            Files.delete(file);
+            history.add(rows("a", 1));
+        }
+        try (History restarted = new History("a", data)) {
+            assertThat(restarted.rows()).containsExactly(row("a", 0));
+        }
+    }
+
+    @Test
     void aRowNeverChangesAndIsSentOnce(@TempDir Path data) {
         try (History history = new History("a", data)) {
             history.add(List.of(row("a", 1)));
