@@ -1,6 +1,7 @@
 package sfo.agent.rules.member.isolation;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -197,11 +198,19 @@ public final class IsolationMachine {
     private void pauseIfCutOff(boolean contact) {
         int misses = contact || !applies() ? 0 : memory.streak() + 1;
         memory = memory.withProbe(misses, context.now().nanos(), false);
-        boolean mirrors = replicas.replicated().map(MirrorState::sync).anyMatch(MAY_CONTINUE_ALONE::contains);
+        boolean mirrors = replicas.replicated().anyMatch(this::continuesAlone);
         if (misses >= (mirrors ? 1 : PROBES_TO_PAUSE)) {
             enter(Isolation.PAUSED);
             context.warn("group " + context.group() + " is paused: " + context.self() + " " + CUT_OFF);
         }
+    }
+
+    /** Whether the mirror is about to continue alone, or has just begun to, perhaps while the probe ran. */
+    private boolean continuesAlone(MirrorState mirror) {
+        Instant recently = context.now().wall().minus(Timings.PRIMARY_TIMEOUT);
+        return MAY_CONTINUE_ALONE.contains(mirror.sync())
+                || (mirror.sync() == MirrorState.Sync.SOLO
+                        && mirror.since().filter(recently::isBefore).isPresent());
     }
 
     // --- Handlers for the PAUSED state
