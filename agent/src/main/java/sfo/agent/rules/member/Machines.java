@@ -101,7 +101,7 @@ final class Machines {
                 sagas);
         replication = new ChangeReplication(context, liveness);
         definitions = new DefinitionReceiver(context, lease, claims, election, sagas, replication);
-        standby = new StandbyChange(context, liveness, replicas, replication);
+        standby = new StandbyChange(context, liveness, replicas, progress, replication);
         change = new ChangeMachine(
                 context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby, replication);
         cession = new Cession(context, liveness, replicas, lease, health, claims, election, sagas);

@@ -117,7 +117,7 @@ public final class ProgressRules {
         return older ? Order.OLDER : Order.AS_RECORDED;
     }
 
-    private static boolean isAhead(VolumeProgress replica, BranchPoint branch) {
+    public static boolean isAhead(VolumeProgress replica, BranchPoint branch) {
         return replica.index() > (replica.fileSystem().equals(branch.fileSystem()) ? branch.last() : 0);
     }
 }

@@ -1,12 +1,14 @@
 package sfo.agent.rules.readiness;
 
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -90,9 +92,16 @@ public final class SpareRules {
                 .toList();
     }
 
-    /** The member that becomes the standby if there is none: the home first, then in the order of the members. */
-    public static Optional<String> choice(GroupDefinition group, String active, Map<String, Beat> beats) {
+    /**
+     * The member that becomes the standby if there is none: the home first, then in the order of the members.
+     *
+     * @param ahead whether a member has writes that the active appliance lacks. Such a member comes before all others,
+     *     because its copy can be recognised as newer, and saved, only until the volume's progress has passed it (I4)
+     */
+    public static Optional<String> choice(
+            GroupDefinition group, String active, Map<String, Beat> beats, Predicate<String> ahead) {
         return MaintenanceRules.destinations(group, active).stream()
+                .sorted(Comparator.comparing(ahead.negate()::test))
                 .filter(member -> UndoRules.mayReturn(member, Optional.ofNullable(beats.get(member)), group.name())
                         .isEmpty())
                 .findFirst();

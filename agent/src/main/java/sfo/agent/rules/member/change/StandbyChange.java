@@ -14,6 +14,7 @@ import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.core.Signal;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.readiness.MoveRules;
 import sfo.agent.rules.readiness.SpareRules;
@@ -42,10 +43,16 @@ public final class StandbyChange {
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+    private final ProgressMachine progress;
     private final ChangeReplication replication;
 
     public StandbyChange(
-            DecisionContext context, LivenessMachine liveness, LocalReplicas replicas, ChangeReplication replication) {
+            DecisionContext context,
+            LivenessMachine liveness,
+            LocalReplicas replicas,
+            ProgressMachine progress,
+            ChangeReplication replication) {
+        this.progress = progress;
         this.replication = replication;
         this.context = context;
         this.operation = context.operation();
@@ -193,7 +200,8 @@ public final class StandbyChange {
             SpareRules.choice(
                             context.definition(),
                             context.self(),
-                            liveness.memory().heartbeats())
+                            liveness.memory().heartbeats(),
+                            progress::isAhead)
                     .ifPresent(this::define);
         }
     }

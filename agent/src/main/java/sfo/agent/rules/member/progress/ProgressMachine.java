@@ -420,6 +420,23 @@ public final class ProgressMachine {
                 .flatMap(copy -> copy.facts().found());
     }
 
+    /** Whether the member reports a copy with writes that the local one lacks, of which its engine knows nothing. */
+    public boolean isAhead(String member) {
+        return liveness.heartbeat(member).stream()
+                .anyMatch(beat -> beat.mirrors().stream()
+                        .filter(state -> state.sync() != Sync.SOLO)
+                        .anyMatch(state -> isAhead(beat, state.volume())));
+    }
+
+    private boolean isAhead(Beat beat, String volume) {
+        Optional<VolumeProgress> theirs =
+                beat.progress().map(report -> report.copies().get(volume));
+        return Optional.ofNullable(copies.get(volume))
+                .flatMap(copy -> copy.facts().history().branch())
+                .flatMap(branch -> theirs.filter(progress -> ProgressRules.isAhead(progress, branch)))
+                .isPresent();
+    }
+
     public ProgressRecord known() {
         return known;
     }
