@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
 
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Status;
 import sfo.ops.api.Call;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
@@ -36,15 +39,18 @@ class SlowDisksIT extends Scenario {
         Call spinUp = Call.within(Duration.ofSeconds(20));
 
         Set<String> codes = new HashSet<>();
+        Set<String> texts = new LinkedHashSet<>();
         until("the disk has spun up", () -> {
-            codes.addAll(a.sfo.status().codes());
-            codes.addAll(b.sfo.status().codes());
+            for (Status status : List.of(a.sfo.status(), b.sfo.status())) {
+                codes.addAll(status.codes());
+                texts.addAll(status.group().findValuesAsText("text"));
+            }
             return spinUp.left().isZero();
         });
         String alerts = a.sfo.must("alert list").out();
         a.disk().repair();
 
-        assertThat(codes).contains("CHECK-INCOMPLETE").doesNotContain("NOT-SERVED");
+        assertThat(codes).as(texts::toString).contains("CHECK-INCOMPLETE").doesNotContain("NOT-SERVED");
         assertThat(alerts).doesNotContainIgnoringCase("critical");
         cluster.awaitReady(a);
     }
