@@ -1,6 +1,12 @@
 package sfo.ops.api;
 
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.StreamSupport;
 
 /** Runs file operations, and turns an {@link IOException} into a {@link HostException} that says "FAILURE: CAUSE". */
 public enum Io {
@@ -32,6 +38,17 @@ public enum Io {
         get(failure, () -> {
             task.run();
             return true;
+        });
+    }
+
+    /** The entries of a directory whose names match the glob pattern. A missing directory is a failure. */
+    public List<Path> list(String failure, Path directory, String glob) throws HostException {
+        return get(failure, () -> {
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
+                return StreamSupport.stream(entries.spliterator(), false).toList();
+            } catch (DirectoryIteratorException e) {
+                throw e.getCause();
+            }
         });
     }
 }

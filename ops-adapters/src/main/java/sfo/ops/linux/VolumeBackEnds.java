@@ -89,44 +89,21 @@ public final class VolumeBackEnds implements Mirror {
     private record BackEnd(Mirror mirror, Function<String, Path> disk, Function<String, DeviceGrowth> growth) {}
 
     private BackEnd backEnd(Volume volume) {
-        return volume.kind().accept(new VolumeKind.Visitor<>() {
-            @Override
-            public BackEnd builtIn(VolumeKind.BuiltIn kind) {
-                return new BackEnd(own, group -> own.disk(group, volume.name()), group -> own.growth(group, volume));
-            }
-
-            @Override
-            public BackEnd drbd(VolumeKind.Drbd kind) {
-                return new BackEnd(
+        return switch (volume.kind()) {
+            case VolumeKind.BuiltIn _ ->
+                new BackEnd(own, group -> own.disk(group, volume.name()), group -> own.growth(group, volume));
+            case VolumeKind.Drbd _ ->
+                new BackEnd(
                         drbd,
                         group -> drbd.disk(group, volume.name()).orElseGet(() -> own.disk(group, volume.name())),
                         group -> drbd.growth(group, volume));
-            }
-
-            @Override
-            public BackEnd sharedDisk(VolumeKind.SharedDisk kind) {
-                return new BackEnd(
-                        shared,
-                        group -> SharedDisk.device(volume),
-                        _ -> (group, grown, call) -> SharedDiskSize.check(grown));
-            }
-
-            @Override
-            public BackEnd subvolume(VolumeKind.Subvolume kind) {
-                return bySnapshots();
-            }
-
-            @Override
-            public BackEnd dataset(VolumeKind.Dataset kind) {
-                return bySnapshots();
-            }
-
-            private BackEnd bySnapshots() {
-                return new BackEnd(snapshots, group -> snapshots.path(group, volume), _ -> (group, grown, call) -> {
+            case VolumeKind.SharedDisk _ ->
+                new BackEnd(shared, _ -> SharedDisk.device(volume), _ -> (_, grown, _) -> SharedDiskSize.check(grown));
+            case VolumeKind.BySnapshots _ ->
+                new BackEnd(snapshots, group -> snapshots.path(group, volume), _ -> (_, grown, _) -> {
                     throw new HostException("volume " + grown.name() + " has no size of its own");
                 });
-            }
-        });
+        };
     }
 
     private Mirror of(Volume volume) {
@@ -160,19 +137,14 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     public VolumeHealth health(String group, Volume volume) {
-        if (volume.kind() instanceof VolumeKind.BuiltIn) {
-            return own.health(group, volume);
-        }
-        if (volume.kind() instanceof VolumeKind.Subvolume kind) {
-            return ErrorCounters.ofSubvolume(exec, volume.name(), Path.of(kind.path()));
-        }
-        if (volume.kind() instanceof VolumeKind.Dataset kind) {
-            return ErrorCounters.ofDataset(exec, volume.name(), kind.name());
-        }
-        Path device = disk(group, volume);
-        return volume.drbd().isPresent()
-                ? drbd.health(group, volume, VolumeHealth.ofDevice(exec, volume, device))
-                : new DeviceHealth(exec, group, volume, device);
+        return switch (volume.kind()) {
+            case VolumeKind.BuiltIn _ -> own.health(group, volume);
+            case VolumeKind.Subvolume(String path) -> ErrorCounters.ofSubvolume(exec, volume.name(), Path.of(path));
+            case VolumeKind.Dataset(String name) -> ErrorCounters.ofDataset(exec, volume.name(), name);
+            case VolumeKind.Drbd _ ->
+                drbd.health(group, volume, VolumeHealth.ofDevice(exec, volume, disk(group, volume)));
+            case VolumeKind.SharedDisk _ -> new DeviceHealth(exec, group, volume, disk(group, volume));
+        };
     }
 
     /** See {@link PointInTimeCopy.Factory}. */

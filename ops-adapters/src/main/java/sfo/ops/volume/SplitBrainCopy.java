@@ -3,13 +3,11 @@ package sfo.ops.volume;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -77,20 +75,13 @@ public final class SplitBrainCopy {
 
     /** The volume's finished copies, oldest claim first. */
     public static List<Path> in(Path folder, String volume) throws HostException {
-        List<Path> found = new ArrayList<>();
-        if (Files.isDirectory(folder)) {
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, prefix(volume) + "*")) {
-                for (Path each : files) {
-                    if (!each.toString().endsWith(UNFINISHED)) {
-                        found.add(each);
-                    }
-                }
-            } catch (IOException e) {
-                throw new HostException("cannot list " + folder + ": " + e.getMessage(), e);
-            }
+        if (!Files.isDirectory(folder)) {
+            return List.of();
         }
-        found.sort(null);
-        return found;
+        return Io.TERSE.list("cannot list " + folder, folder, prefix(volume) + "*").stream()
+                .filter(file -> !file.toString().endsWith(UNFINISHED))
+                .sorted()
+                .toList();
     }
 
     /** Returns the state with the volume's finished copies in {@code folder} added. */

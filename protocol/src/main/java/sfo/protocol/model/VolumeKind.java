@@ -7,22 +7,9 @@ import java.util.Optional;
 /**
  * How a volume's data reaches the other members. The kind is derived from the prefix of the
  * {@linkplain Volume#backing backing}, and is itself neither stored nor sent. Decision rules query the kind's
- * properties, and adapters select a back end with {@link #accept}.
+ * properties, and adapters select a back end by its type.
  */
 public sealed interface VolumeKind {
-    /** One method for each kind, so that the compiler finds every place that must handle a new kind. */
-    interface Visitor<T> {
-        T builtIn(BuiltIn kind);
-
-        T drbd(Drbd kind);
-
-        T sharedDisk(SharedDisk kind);
-
-        T subvolume(Subvolume kind);
-
-        T dataset(Dataset kind);
-    }
-
     /** The kind of a volume with these backings. */
     static VolumeKind of(Collection<String> backings) {
         for (String backing : backings) {
@@ -38,8 +25,6 @@ public sealed interface VolumeKind {
         }
         return new BuiltIn();
     }
-
-    <T> T accept(Visitor<T> visitor);
 
     /** The stored backing, if it is the same on every member. */
     Optional<String> commonBacking();
@@ -70,11 +55,6 @@ public sealed interface VolumeKind {
     /** Mirrored by qemu-storage-daemon, on a file or device that each member chooses. */
     record BuiltIn() implements VolumeKind {
         @Override
-        public <T> T accept(Visitor<T> visitor) {
-            return visitor.builtIn(this);
-        }
-
-        @Override
         public Optional<String> commonBacking() {
             return Optional.empty();
         }
@@ -92,11 +72,6 @@ public sealed interface VolumeKind {
 
     /** A DRBD resource. */
     record Drbd(String resource) implements VolumeKind {
-        @Override
-        public <T> T accept(Visitor<T> visitor) {
-            return visitor.drbd(this);
-        }
-
         @Override
         public Optional<String> commonBacking() {
             return Optional.of(Volume.DRBD + resource);
@@ -128,11 +103,6 @@ public sealed interface VolumeKind {
         /** Whether the members must log in to an iSCSI target to reach the disk. */
         public boolean isLun() {
             return device.startsWith(Volume.LUN);
-        }
-
-        @Override
-        public <T> T accept(Visitor<T> visitor) {
-            return visitor.sharedDisk(this);
         }
 
         @Override
@@ -175,11 +145,6 @@ public sealed interface VolumeKind {
     /** A btrfs subvolume. */
     record Subvolume(String path) implements BySnapshots {
         @Override
-        public <T> T accept(Visitor<T> visitor) {
-            return visitor.subvolume(this);
-        }
-
-        @Override
         public Optional<String> commonBacking() {
             return Optional.of(Volume.SUBVOLUME + path);
         }
@@ -197,11 +162,6 @@ public sealed interface VolumeKind {
 
     /** A ZFS dataset. */
     record Dataset(String name) implements BySnapshots {
-        @Override
-        public <T> T accept(Visitor<T> visitor) {
-            return visitor.dataset(this);
-        }
-
         @Override
         public Optional<String> commonBacking() {
             return Optional.of(Volume.DATASET + name);

@@ -1,7 +1,6 @@
 package sfo.ops.volume.fs;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.ProcFs;
 
@@ -68,12 +68,8 @@ public final class LoopDevices {
     /** Maps each attached loop device to its backing file. */
     private static Map<Path, String> scan() throws HostException {
         Map<Path, String> found = new LinkedHashMap<>();
-        try (DirectoryStream<Path> loops = Files.newDirectoryStream(Path.of("/sys/block"), "loop*")) {
-            for (Path loop : loops) {
-                backingFile(loop).ifPresent(file -> found.put(Path.of("/dev/" + loop.getFileName()), file));
-            }
-        } catch (IOException e) {
-            throw new HostException("cannot list the loop devices in /sys/block: " + e.getMessage(), e);
+        for (Path loop : Io.TERSE.list("cannot list the loop devices in /sys/block", Path.of("/sys/block"), "loop*")) {
+            backingFile(loop).ifPresent(file -> found.put(Path.of("/dev/" + loop.getFileName()), file));
         }
         return found;
     }

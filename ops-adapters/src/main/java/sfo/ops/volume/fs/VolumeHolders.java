@@ -1,7 +1,5 @@
 package sfo.ops.volume.fs;
 
-import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.fs.MountTree.Entry;
@@ -135,13 +134,7 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
     }
 
     private static List<Path> list(String directory, String glob) throws HostException {
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(Path.of(directory), glob)) {
-            List<Path> found = new ArrayList<>();
-            entries.forEach(found::add);
-            return found;
-        } catch (IOException e) {
-            throw new HostException("cannot list " + directory + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.list("cannot list " + directory, Path.of(directory), glob);
     }
 
     List<String> names() {

@@ -85,7 +85,7 @@ final class KeyRenewal {
         if (record.volume().onLinkLoss() != Volume.LinkLoss.BLOCK || !linked || !core.running()) {
             return false;
         }
-        keys.assumeHeld(endpoint(record));
+
         return !keys.holdsCurrent(endpoint(record));
     }
 

@@ -79,11 +79,7 @@ record Btrfs(Path root, Path subvolume, Path device, Path sysfs) {
     }
 
     private List<Path> devices() throws HostException {
-        try (Stream<Path> all = Files.list(sysfs.resolve("devinfo"))) {
-            return all.toList();
-        } catch (IOException e) {
-            throw new HostException("cannot list the devices of " + root + ": " + e, e);
-        }
+        return Io.TYPED.list("cannot list the devices of " + root, sysfs.resolve("devinfo"), "*");
     }
 
     /** The failed reads and checksums that the file system has counted, on any appliance. */

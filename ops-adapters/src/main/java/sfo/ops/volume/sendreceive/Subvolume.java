@@ -1,7 +1,6 @@
 package sfo.ops.volume.sendreceive;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -391,14 +390,12 @@ final class Subvolume extends SnapshotStore {
     }
 
     private List<String> kept() throws HostException {
-        List<String> found = new ArrayList<>();
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(path.resolveSibling(""), keptPrefix() + "*")) {
-            all.forEach(each -> found.add(each.toString()));
-        } catch (IOException e) {
-            throw new HostException("cannot list the split-brain copies of " + path + ": " + e.getMessage(), e);
-        }
-        found.sort(null);
-        return found;
+        return Io.TERSE
+                .list("cannot list the split-brain copies of " + path, path.resolveSibling(""), keptPrefix() + "*")
+                .stream()
+                .map(Path::toString)
+                .sorted()
+                .toList();
     }
 
     /** Nothing to complete, because the rename is atomic. */

@@ -1,6 +1,5 @@
 package sfo.ops.volume.shared;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -9,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
@@ -106,13 +104,10 @@ final class IscsiSessions {
         if (!Files.exists(session)) {
             return List.of();
         }
-        try (Stream<Path> disks = Files.list(session)) {
-            return disks.map(disk -> String.valueOf(disk.getFileName()))
-                    .filter(name -> LUN.matcher(name).matches())
-                    .toList();
-        } catch (IOException e) {
-            throw new HostException("cannot read " + session + ": " + e.getMessage(), e);
-        }
+        return Io.TERSE.list("cannot read " + session, session, "*").stream()
+                .map(disk -> String.valueOf(disk.getFileName()))
+                .filter(name -> LUN.matcher(name).matches())
+                .toList();
     }
 
     private static void forget(Path session, Matcher lun) throws HostException {

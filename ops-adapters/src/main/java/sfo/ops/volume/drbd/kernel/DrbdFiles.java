@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
@@ -191,17 +192,12 @@ public record DrbdFiles(
                 .toList();
     }
 
-    /**
-     * The peer that the resource file names. Files from earlier releases name no peer, so the only other member is
-     * returned for them.
-     */
+    /** The peer that the resource file names. */
     public Optional<String> publishedPeer(Volume volume) throws HostException {
         return read(resourceFile(volume))
-                .flatMap(text -> PEER.matcher(text)
-                        .results()
-                        .map(match -> match.group(1))
-                        .findFirst()
-                        .or(() -> peers(volume).stream().findFirst()));
+                .map(PEER::matcher)
+                .filter(Matcher::find)
+                .map(match -> match.group(1));
     }
 
     /** Whether the resource file names the tunnel's addresses; empty if there is no file. */

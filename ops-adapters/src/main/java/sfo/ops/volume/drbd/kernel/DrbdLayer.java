@@ -3,7 +3,6 @@ package sfo.ops.volume.drbd.kernel;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -82,16 +81,12 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
 
     /** Finds the mapping's device without the links in /dev/mapper, which need udev. */
     private static Optional<Path> find(String mapping) throws HostException {
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/sys/block"), "dm-*")) {
-            for (Path entry : all) {
-                if (DrbdFiles.read(entry.resolve("dm/name")).map(String::strip).equals(Optional.of(mapping))) {
-                    return Optional.of(Path.of("/dev").resolve(entry.getFileName()));
-                }
+        for (Path entry : Io.TERSE.list("cannot list /sys/block", Path.of("/sys/block"), "dm-*")) {
+            if (DrbdFiles.read(entry.resolve("dm/name")).map(String::strip).equals(Optional.of(mapping))) {
+                return Optional.of(Path.of("/dev").resolve(entry.getFileName()));
             }
-            return Optional.empty();
-        } catch (IOException e) {
-            throw new HostException("cannot list /sys/block: " + e.getMessage(), e);
         }
+        return Optional.empty();
     }
 
     /** Creates the layer. Does nothing on a host without device-mapper snapshots. DRBD must not have the disk open. */

@@ -86,8 +86,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
      * keys count as outdated from then on, so the agent reopens it when the link is down.
      */
     public void refuseNewConnections(StorageDaemon daemon, Call call) throws HostException {
-        assumeHeld(SERVER);
-        byte[] held = read(held(SERVER));
+        byte[] held = Files.exists(held(SERVER)) ? read(held(SERVER)) : current();
         byte[] outdated = Arrays.copyOf(held, held.length + 1);
         outdated[held.length] = '\n';
         recordHeld(SERVER, outdated);
@@ -105,15 +104,6 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
     /** Whether the daemon's server or connection has the certificates that are in the files now. */
     public boolean holdsCurrent(String endpoint) throws HostException {
         return Files.exists(held(endpoint)) && Arrays.equals(read(held(endpoint)), current());
-    }
-
-    /**
-     * Records the current certificates as loaded, for a daemon started by an earlier release that kept no such record.
-     */
-    public void assumeHeld(String endpoint) throws HostException {
-        if (!Files.exists(held(endpoint))) {
-            recordHeld(endpoint, current());
-        }
     }
 
     /** The earliest expiry time among the certificates that the daemon has loaded. */
