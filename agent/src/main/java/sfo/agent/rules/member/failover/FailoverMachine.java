@@ -446,12 +446,9 @@ public final class FailoverMachine {
                     new FailoverState.Voting(state.takeover(), state.ballot().with(answer), state.earliestTimeout());
             operation.enter(counted);
             countVotes(counted);
-            // Only a newer replica record can contradict ours. A voter with an older record will update it from our
-            // heartbeats.
-            boolean contradicts = answer.replicas()
-                    .filter(record -> record.isNewerThan(context.journal().replicas()))
-                    .flatMap(record ->
-                            counted.ballot().basis().filter(basis -> !VoteRules.vouches(record, context.self(), basis)))
+            boolean contradicts = counted.ballot()
+                    .basis()
+                    .filter(basis -> preflight.contradicts(answer.replicas(), basis))
                     .isPresent();
             if (contradicts && operation.isIn(FailoverState.Voting.class)) {
                 operation.finish(mayLoseWrites(

@@ -46,7 +46,9 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Timings;
+import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
 /** The checks before a failover, which {@code sfo check} and {@code sfo plan} share. */
@@ -261,12 +263,25 @@ public final class Preflight {
         if (!VoteRules.vouches(context.journal().replicas(), context.self(), basis(group))) {
             return Optional.of(VoteRules.outdated(context.group(), context.self(), context.self()));
         }
-        return context.otherVoters(group).stream()
-                .filter(voter -> basis(group) == Basis.RECORD && !voter.equals(failed()) && liveness.canVote(voter))
-                .filter(voter ->
-                        liveness.heartbeat(voter).filter(progress::hasGoneBack).isPresent())
+        List<Beat> voters = context.otherVoters(group).stream()
+                .filter(voter -> !voter.equals(failed()) && liveness.canVote(voter))
+                .flatMap(voter -> liveness.heartbeat(voter).stream())
+                .toList();
+        return voters.stream()
+                .filter(beat -> basis(group) == Basis.RECORD && progress.hasGoneBack(beat))
                 .findFirst()
-                .map(voter -> VoteRules.forgotten(context.group(), context.self(), voter));
+                .map(beat -> VoteRules.forgotten(context.group(), context.self(), beat.from()))
+                .or(() -> voters.stream()
+                        .filter(beat -> contradicts(beat.replicas(), basis(group)))
+                        .findFirst()
+                        .map(beat -> VoteRules.outdated(context.group(), context.self(), beat.from())));
+    }
+
+    /** Only a newer replica record can contradict ours. A voter with an older record will update it from our heartbeats. */
+    boolean contradicts(Optional<ReplicaRecord> ofVoter, Basis basis) {
+        return ofVoter.filter(record -> record.isNewerThan(context.journal().replicas())
+                        && !VoteRules.vouches(record, context.self(), basis))
+                .isPresent();
     }
 
     /**
