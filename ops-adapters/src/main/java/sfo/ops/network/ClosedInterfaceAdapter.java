@@ -3,7 +3,6 @@ package sfo.ops.network;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -80,12 +79,8 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         if (nic.use() == Nic.Use.SHARED) {
             return shared(resource, call);
         }
-        ReentrantLock lock = free.spare(nic.device());
-        lock.lock();
-        try {
+        synchronized (free.spare(nic.device())) {
             return spare.inspect(resource, nic.device(), call);
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -121,12 +116,8 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
             make(resource, nic.device(), Ip.kind(nic), wanted, call);
             return;
         }
-        ReentrantLock lock = free.spare(nic.device());
-        lock.lock();
-        try {
+        synchronized (free.spare(nic.device())) {
             spare.apply(resource, nic.device(), call);
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -142,12 +133,8 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
             return;
         }
         if (nic.use() == Nic.Use.SPARE) {
-            ReentrantLock lock = free.spare(nic.device());
-            lock.lock();
-            try {
+            synchronized (free.spare(nic.device())) {
                 spare.revert(resource, nic.device(), before, call);
-            } finally {
-                lock.unlock();
             }
         } else if (!before.isNothing()) {
             boolean ipvlan = before.get(IPVLAN).equals("yes");

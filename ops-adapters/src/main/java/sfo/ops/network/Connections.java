@@ -65,12 +65,8 @@ public final class Connections {
 
         @Override
         public String toString() {
-            return text(client, clientPort) + " " + text(server, serverPort);
-        }
-
-        private static String text(InetAddress address, int port) {
-            String host = address.getHostAddress();
-            return Endpoints.of(host, port);
+            return Endpoints.of(client.getHostAddress(), clientPort) + " "
+                    + Endpoints.of(server.getHostAddress(), serverPort);
         }
     }
 

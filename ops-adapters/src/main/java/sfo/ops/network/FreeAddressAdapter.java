@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -40,8 +40,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
     private final SwitchPorts ports;
     private final Needs needs;
     private final Map<FreeAddress, Verdict> verdicts = new ConcurrentHashMap<>();
-    private final Map<String, ReentrantLock> probes = new ConcurrentHashMap<>();
-    private final Map<String, ReentrantLock> spares = new ConcurrentHashMap<>();
+    private final Map<String, Object> probes = new ConcurrentHashMap<>();
+    private final Map<String, Object> spares = new ConcurrentHashMap<>();
 
     FreeAddressAdapter(Ip ip, Namespace host, SwitchPorts ports, Needs needs) {
         this.ports = ports;
@@ -51,8 +51,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
     }
 
     /** The lock that guards changes to a spare NIC. */
-    ReentrantLock spare(String device) {
-        return spares.computeIfAbsent(device, d -> new ReentrantLock());
+    Object spare(String device) {
+        return spares.computeIfAbsent(device, _ -> new Object());
     }
 
     @Override
@@ -68,20 +68,12 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
     @Override
     public Facts inspect(FreeAddress resource, Call call) throws HostException {
         Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
-        raiseSpare(nic, call);
-        return ports.mayBlock(resource.definition(), nic.device(), call) ? Facts.NOTHING : verdict(resource, call);
-    }
-
-    private void raiseSpare(Nic nic, Call call) throws HostException {
         if (nic.use() == Nic.Use.SPARE) {
-            ReentrantLock lock = spare(nic.device());
-            lock.lock();
-            try {
+            synchronized (spare(nic.device())) {
                 ports.raiseSpare(nic.device(), call);
-            } finally {
-                lock.unlock();
             }
         }
+        return ports.mayBlock(resource.definition(), nic.device(), call) ? Facts.NOTHING : verdict(resource, call);
     }
 
     /**
@@ -95,43 +87,31 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         // The lock keeps the NIC from moving during the wait. Waiting for the lock does not count against the deadline,
         // because another step may hold it while waiting for the same port.
         Duration left = call.left();
-        ReentrantLock lock = spare(nic.device());
-        lock.lock();
-        try {
+        synchronized (spare(nic.device())) {
             Call rest = new Call(call.tag(), System.nanoTime() + left.toNanos(), call.progress());
             ports.raiseSpare(nic.device(), rest);
             return ports.awaitForwarding(slot, nic.device(), rest);
-        } finally {
-            lock.unlock();
         }
     }
 
     /** Probes the address, or waits for a probe that was started in advance and reuses its result. */
     private Facts verdict(FreeAddress resource, Call call) throws HostException {
         Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
-        ReentrantLock lock = nic.use() == Nic.Use.SPARE
+        Object lock = nic.use() == Nic.Use.SPARE
                 ? spare(nic.device())
                 : probes.computeIfAbsent(
-                        resource.group() + "/" + resource.definition().slot(), slot -> new ReentrantLock());
-        lock.lock();
-        try {
-            return recentOrNew(resource, call);
-        } finally {
-            lock.unlock();
+                        resource.group() + "/" + resource.definition().slot(), _ -> new Object());
+        synchronized (lock) {
+            Verdict last = verdicts.get(resource);
+            if (last != null && System.nanoTime() - last.nanos() < FRESH) {
+                return last.facts();
+            }
+            Facts facts = nic.use() == Nic.Use.SHARED
+                    ? onShared(resource, nic.device(), call)
+                    : onSpare(resource, nic.device(), call);
+            verdicts.put(resource, new Verdict(facts, System.nanoTime()));
+            return facts;
         }
-    }
-
-    private Facts recentOrNew(FreeAddress resource, Call call) throws HostException {
-        Verdict last = verdicts.get(resource);
-        if (last != null && System.nanoTime() - last.nanos() < FRESH) {
-            return last.facts();
-        }
-        Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
-        Facts facts = nic.use() == Nic.Use.SHARED
-                ? onShared(resource, nic.device(), call)
-                : onSpare(resource, nic.device(), call);
-        verdicts.put(resource, new Verdict(facts, System.nanoTime()));
-        return facts;
     }
 
     @Override
@@ -153,15 +133,11 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         if (holds(resource, facts)) {
             return;
         }
-        StringBuilder text = new StringBuilder();
-        new TreeMap<>(facts.values()).forEach((address, found) -> {
-            if (!found.equals(FREE)) {
-                text.append(text.isEmpty() ? "" : "; ")
-                        .append(address)
-                        .append(" is ")
-                        .append(found);
-            }
-        });
+        String text = new TreeMap<>(facts.values())
+                .entrySet().stream()
+                        .filter(found -> !found.getValue().equals(FREE))
+                        .map(found -> found.getKey() + " is " + found.getValue())
+                        .collect(Collectors.joining("; "));
         throw new HostException(text
                 + ". Remove the address from the host that uses it, or choose another one with the --address option of: sfo group set "
                 + resource.group());

@@ -8,13 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -220,14 +220,11 @@ record HostLink(Ip ip, Namespace host) {
     }
 
     private static Set<InetAddress> neighbours(JsonNode table, String device, String mac) {
-        Set<InetAddress> found = new HashSet<>();
-        for (JsonNode entry : table) {
-            if (entry.path("dev").asText().equals(device)
-                    && entry.path("lladdr").asText().equals(mac)) {
-                found.add(address(entry, "dst"));
-            }
-        }
-        return found;
+        return table.valueStream()
+                .filter(entry -> entry.path("dev").asText().equals(device)
+                        && entry.path("lladdr").asText().equals(mac))
+                .map(entry -> address(entry, "dst"))
+                .collect(Collectors.toSet());
     }
 
     private static InetAddress address(JsonNode node, String field) {

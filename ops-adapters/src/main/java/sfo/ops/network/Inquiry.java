@@ -13,6 +13,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -37,13 +38,9 @@ final class Inquiry implements AutoCloseable {
         void now() throws HostException;
     }
 
-    private interface Reader {
-        Optional<Frames.Owner> answer(byte[] packet);
-    }
-
     private record Question(InetAddress address, RawSocket by, Ask ask) {}
 
-    private final Map<RawSocket, Reader> sockets = new LinkedHashMap<>();
+    private final Map<RawSocket, Function<byte[], Optional<Frames.Owner>>> sockets = new LinkedHashMap<>();
     private final Map<RawSocket, String> broken = new LinkedHashMap<>();
     private final List<Question> questions = new ArrayList<>();
     private final Map<InetAddress, Set<String>> answers = new LinkedHashMap<>();
@@ -104,13 +101,11 @@ final class Inquiry implements AutoCloseable {
         }
     }
 
-    /** Adds ICMP echo probes, which follow the routing table unless {@code device} is given. */
-    void echo(Namespace where, Optional<String> device, Collection<InetAddress> targets, Call call)
-            throws HostException {
-        echo(where, device, targets, 0, call);
-    }
-
-    /** @param size the minimum size of each IP packet, in bytes */
+    /**
+     * Adds ICMP echo probes, which follow the routing table unless {@code device} is given.
+     *
+     * @param size the minimum size of each IP packet, in bytes
+     */
     void echo(Namespace where, Optional<String> device, Collection<InetAddress> targets, int size, Call call)
             throws HostException {
         for (boolean v6 : new boolean[] {false, true}) {
@@ -190,10 +185,10 @@ final class Inquiry implements AutoCloseable {
     }
 
     private void drain(RawSocket socket) {
-        Reader reader = sockets.getOrDefault(socket, packet -> Optional.empty());
+        Function<byte[], Optional<Frames.Owner>> reader = sockets.getOrDefault(socket, packet -> Optional.empty());
         try {
             for (Optional<byte[]> in = socket.receive(); in.isPresent(); in = socket.receive()) {
-                reader.answer(in.get())
+                reader.apply(in.get())
                         .ifPresent(owner -> answers.computeIfAbsent(owner.address(), a -> new LinkedHashSet<>())
                                 .add(owner.mac()));
             }

@@ -177,13 +177,10 @@ public final class Ip {
     }
 
     static List<Link> links(JsonNode array) {
-        List<Link> links = new ArrayList<>();
-        for (JsonNode node : array) {
-            if (node.hasNonNull("ifname")) {
-                links.add(link(node));
-            }
-        }
-        return links;
+        return array.valueStream()
+                .filter(node -> node.hasNonNull("ifname"))
+                .map(Ip::link)
+                .toList();
     }
 
     private static Link link(JsonNode node) {

@@ -173,13 +173,11 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         return "netdev " + LeaseElements.table(slot);
     }
 
-    private static String element(String slot, String timeout) {
-        return table(slot) + " open { \"" + slot + "\"" + timeout + " }";
-    }
-
     /** The nft command that adds the element; empty if the deadline has passed. */
     private static String added(String slot, long until) {
         long millis = TimeUnit.NANOSECONDS.toMillis(until - System.nanoTime());
-        return millis <= 0 ? "" : "add element " + element(slot, " timeout " + millis + "ms") + "\n";
+        return millis <= 0
+                ? ""
+                : "add element " + table(slot) + " open { \"" + slot + "\" timeout " + millis + "ms }\n";
     }
 }

@@ -119,12 +119,7 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         } catch (HostException e) {
             // Take the interface down now, instead of waiting for the rollback.
             announcer.stop(group, slot);
-            try {
-                RaisedInterfaceAdapter.lower(ip, group, slot, Call.of(call.tag(), Duration.ofSeconds(5)));
-            } catch (HostException stillUp) {
-                e.addSuppressed(stillUp);
-            }
-            throw e;
+            throw RaisedInterfaceAdapter.lowerAfter(e, ip, group, slot, call);
         }
         try {
             announcer.reset(group, slot, ours(resource, addresses, call), call);
@@ -213,7 +208,7 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
                         .ipvlan()) {
             return;
         }
-        for (Ip.Link link : Ip.links(ip.ask(group, List.of("addr show"), call).get(0))) {
+        for (Ip.Link link : ip.links(group, call)) {
             if (link.name().equals(slot)) {
                 announcer.refresh(group, slot, new Mac(link.mac()).octets(), addresses(resource), call);
             }

@@ -23,25 +23,26 @@ final class Overheard implements AutoCloseable {
     private static final long WAIT_MILLIS = 5_000;
     private static final long PAUSE_MILLIS = 1_000;
 
-    private final Map<InetAddress, Listener> listeners = new ConcurrentHashMap<>();
+    /** The addresses that have a listener, each with the time of its last frame. */
+    private final Map<InetAddress, Optional<Long>> lastHeard = new ConcurrentHashMap<>();
+
     private volatile boolean closed;
 
     /**
      * Listens until a few seconds after {@code over} returns true. Does nothing if the address already has a listener.
      */
-    synchronized void listen(Namespace where, String device, InetAddress address, BooleanSupplier over) {
-        if (address.getAddress().length == 4 && !listeners.containsKey(address)) {
-            Listener listener = new Listener(where, device, address, over);
-            listeners.put(address, listener);
-            listener.start();
+    void listen(Namespace where, String device, InetAddress address, BooleanSupplier over) {
+        if (address.getAddress().length == 4 && lastHeard.putIfAbsent(address, Optional.empty()) == null) {
+            Thread.ofPlatform()
+                    .daemon()
+                    .name("overheard")
+                    .start(() -> run(where, device, address, () -> closed || over.getAsBoolean()));
         }
     }
 
     /** The age of the last frame from the address, accurate to a second; empty if there was none. */
     Optional<Duration> since(InetAddress address) {
-        return Optional.ofNullable(listeners.get(address))
-                .filter(listener -> listener.heard)
-                .map(listener -> Duration.ofNanos(System.nanoTime() - listener.at));
+        return lastHeard.getOrDefault(address, Optional.empty()).map(at -> Duration.ofNanos(System.nanoTime() - at));
     }
 
     /** The listeners stop within a few seconds. */
@@ -50,56 +51,32 @@ final class Overheard implements AutoCloseable {
         closed = true;
     }
 
-    private final class Listener extends Thread {
-        private final Namespace where;
-        private final String device;
-        private final InetAddress address;
-        private final BooleanSupplier over;
-        private volatile long at;
-        private volatile boolean heard;
-
-        Listener(Namespace where, String device, InetAddress address, BooleanSupplier over) {
-            super("overheard");
-            this.where = where;
-            this.device = device;
-            this.address = address;
-            this.over = over;
-            setDaemon(true);
-        }
-
-        @Override
-        public void run() {
-            Call call = Call.within(OPEN);
-            try (RawSocket words = RawSocket.from(where, device, RawSocket.ETH_P_IP, address, call);
-                    RawSocket questions = RawSocket.from(where, device, RawSocket.ETH_P_ARP, address, call)) {
-                while (!isOver()) {
-                    RawSocket.await(List.of(words, questions), WAIT_MILLIS);
-                    boolean spoke = drain(words);
-                    boolean asked = drain(questions);
-                    if (spoke || asked) {
-                        at = System.nanoTime();
-                        heard = true;
-                        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-                    }
+    private void run(Namespace where, String device, InetAddress address, BooleanSupplier over) {
+        Call call = Call.within(OPEN);
+        try (RawSocket words = RawSocket.from(where, device, RawSocket.ETH_P_IP, address, call);
+                RawSocket questions = RawSocket.from(where, device, RawSocket.ETH_P_ARP, address, call)) {
+            while (!over.getAsBoolean()) {
+                RawSocket.await(List.of(words, questions), WAIT_MILLIS);
+                boolean spoke = drain(words, over);
+                boolean asked = drain(questions, over);
+                if (spoke || asked) {
+                    lastHeard.put(address, Optional.of(System.nanoTime()));
+                    TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
                 }
-            } catch (HostException | InterruptedException gone) {
-                // Usually a NIC failure, which the probes report. The next probe starts a new listener.
-            } finally {
-                listeners.remove(address, this);
             }
+        } catch (HostException | InterruptedException gone) {
+            // Usually a NIC failure, which the probes report. The next probe starts a new listener.
+        } finally {
+            lastHeard.remove(address);
         }
+    }
 
-        private boolean isOver() {
-            return closed || over.getAsBoolean();
+    /** Returns whether any frame was received. */
+    private static boolean drain(RawSocket socket, BooleanSupplier over) throws HostException {
+        boolean any = false;
+        while (!over.getAsBoolean() && socket.receive().isPresent()) {
+            any = true;
         }
-
-        /** Returns whether any frame was received. */
-        private boolean drain(RawSocket socket) throws HostException {
-            boolean any = false;
-            while (!isOver() && socket.receive().isPresent()) {
-                any = true;
-            }
-            return any;
-        }
+        return any;
     }
 }

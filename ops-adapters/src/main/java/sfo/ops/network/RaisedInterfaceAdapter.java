@@ -73,12 +73,7 @@ record RaisedInterfaceAdapter(Ip ip, Namespace host, SwitchPorts ports, SecondMa
             raise(ip, group, definition, resource.appliance(), link, call);
             prove(resource, group, link, awaitMovedNic(resource, group, link, call));
         } catch (HostException e) {
-            try {
-                lower(ip, group, definition.slot(), Call.of(call.tag(), Duration.ofSeconds(5)));
-            } catch (HostException stillUp) {
-                e.addSuppressed(stillUp);
-            }
-            throw e;
+            throw lowerAfter(e, ip, group, definition.slot(), call);
         }
     }
 
@@ -147,6 +142,16 @@ record RaisedInterfaceAdapter(Ip ip, Namespace host, SwitchPorts ports, SecondMa
         }
     }
 
+    /** Takes the link down after a failure, which it returns. The failed call's deadline may have passed. */
+    static HostException lowerAfter(HostException failure, Ip ip, Namespace group, String slot, Call call) {
+        try {
+            lower(ip, group, slot, Call.of(call.tag(), Duration.ofSeconds(5)));
+        } catch (HostException stillUp) {
+            failure.addSuppressed(stillUp);
+        }
+        return failure;
+    }
+
     /** Waits up to five seconds for carrier, and returns the device's state either way. */
     static Ip.Link awaitCarrier(Ip ip, Namespace where, String device, Call call) throws HostException {
         long end = System.nanoTime()
@@ -172,14 +177,14 @@ record RaisedInterfaceAdapter(Ip ip, Namespace host, SwitchPorts ports, SecondMa
             inquiry.neighbours(group, link, gateways, call);
             Set<InetAddress> answered = inquiry.run(Inquiry.Rhythm.PATIENT, a -> a.size() == gateways.size(), call)
                     .keySet();
+            if (answered.isEmpty()) {
+                refuseFilteredMac(resource, group, link, gateways, call);
+            }
             for (Map.Entry<InetAddress, InetAddress> asked : gateways.entrySet()) {
                 if (!answered.contains(asked.getKey()) && resource.fallback().isPresent()) {
                     proveWithoutGateway(resource, group, link, gateways, !answered.isEmpty(), call);
                     return;
                 } else if (!answered.contains(asked.getKey())) {
-                    if (answered.isEmpty()) {
-                        refuseFilteredMac(resource, group, link, gateways, call);
-                    }
                     String nic = ClosedInterfaceAdapter.nic(definition, resource.appliance())
                             .device();
                     throw new HostException("gateway " + asked.getKey().getHostAddress() + " is not responding to "
@@ -207,9 +212,7 @@ record RaisedInterfaceAdapter(Ip ip, Namespace host, SwitchPorts ports, SecondMa
                 + gateways.keySet().stream().map(InetAddress::getHostAddress).collect(Collectors.joining(", "))
                 + " is not responding";
         Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
-        if (!oneAnswered) {
-            refuseFilteredMac(resource, group, link, gateways, call);
-        }
+
         boolean proved = oneAnswered || proveByNeighbours(resource, group, link, call);
         if (!proved && resource.fallback().orElseThrow() == RaisedInterface.Fallback.NEIGHBOUR) {
             throw new HostException(silent + " on NIC " + nic.device()

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.IntConsumer;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.libc.Libc;
@@ -19,7 +20,6 @@ import sfo.ops.network.packet.Frames;
 
 /** A packet or raw IP socket in a network namespace. One thread at a time sends or receives. */
 public final class RawSocket implements AutoCloseable {
-    static final int ETH_P_ALL = 0x0003;
     static final int ETH_P_IP = 0x0800;
     static final int ETH_P_ARP = Frames.ETH_P_ARP;
     static final int ETH_P_IPV6 = Frames.ETH_P_IPV6;
@@ -68,73 +68,68 @@ public final class RawSocket implements AutoCloseable {
      * advertisements.
      */
     static RawSocket frames(Namespace where, String device, int type, Call call) throws HostException {
-        return where.call(
-                () -> open(Libc.AF_PACKET, 0, name(type) + " frames of " + device, socket -> {
-                    if (type == ETH_P_IPV6) {
-                        filter(socket, ADVERTISEMENTS);
-                    }
-                    int index = Libc.if_nametoindex(device);
-                    Libc.bind(socket, linkLayer(index, type), 20);
-                    // Receive all multicast. The reply to a probe from the unspecified address goes to the all-nodes
-                    // group, which the NIC might otherwise filter.
-                    Libc.setsockopt(socket, Libc.SOL_PACKET, Libc.PACKET_ADD_MEMBERSHIP, allMulticast(index), 16);
-                }),
-                call);
+        return open(where, Libc.AF_PACKET, 0, name(type) + " frames of " + device, call, socket -> {
+            if (type == ETH_P_IPV6) {
+                filter(socket, ADVERTISEMENTS);
+            }
+            int index = Libc.if_nametoindex(device);
+            Libc.bind(socket, linkLayer(index, type), 20);
+            // Receive all multicast. The reply to a probe from the unspecified address goes to the all-nodes
+            // group, which the NIC might otherwise filter.
+            Libc.setsockopt(socket, Libc.SOL_PACKET, Libc.PACKET_ADD_MEMBERSHIP, allMulticast(index), 16);
+        });
     }
 
     /** A send-only socket for Ethernet frames on one device. */
     static RawSocket sender(Namespace where, String device, Call call) throws HostException {
-        return where.call(
-                () -> open(
-                        Libc.AF_PACKET,
-                        0,
-                        "frames of " + device,
-                        socket -> Libc.bind(socket, linkLayer(Libc.if_nametoindex(device), 0), 20)),
-                call);
+        return open(
+                where,
+                Libc.AF_PACKET,
+                0,
+                "frames of " + device,
+                call,
+                socket -> Libc.bind(socket, linkLayer(Libc.if_nametoindex(device), 0), 20));
     }
 
     /** A socket that reports incoming IPv4 or ARP frames from one IPv4 address. Each frame is truncated to one byte. */
     static RawSocket from(Namespace where, String device, int type, InetAddress sender, Call call)
             throws HostException {
-        return where.call(
-                () -> open(Libc.AF_PACKET, 0, name(type) + " of " + sender.getHostAddress(), socket -> {
-                    int index = Libc.if_nametoindex(device);
-                    int[][] ofSender = {
-                        // Accept only frames delivered to the NIC itself. Frames from a local group to its host link
-                        // also pass the NIC, but are not from a peer.
-                        {0x20, 0, 0, RECEIVING_DEVICE},
-                        {0x15, 0, 3, index},
-                        {0x20, 0, 0, Frames.ETHERNET + (type == ETH_P_ARP ? 14 : 12)},
-                        {0x15, 0, 1, ByteBuffer.wrap(sender.getAddress()).getInt()},
-                        {0x06, 0, 0, 1},
-                        {0x06, 0, 0, 0},
-                    };
-                    filter(socket, ofSender);
-                    Libc.bind(socket, linkLayer(index, type), 20);
-                }),
-                call);
+        return open(where, Libc.AF_PACKET, 0, name(type) + " of " + sender.getHostAddress(), call, socket -> {
+            int index = Libc.if_nametoindex(device);
+            int[][] ofSender = {
+                // Accept only frames delivered to the NIC itself. Frames from a local group to its host link
+                // also pass the NIC, but are not from a peer.
+                {0x20, 0, 0, RECEIVING_DEVICE},
+                {0x15, 0, 3, index},
+                {0x20, 0, 0, Frames.ETHERNET + (type == ETH_P_ARP ? 14 : 12)},
+                {0x15, 0, 1, ByteBuffer.wrap(sender.getAddress()).getInt()},
+                {0x06, 0, 0, 1},
+                {0x06, 0, 0, 0},
+            };
+            filter(socket, ofSender);
+            Libc.bind(socket, linkLayer(index, type), 20);
+        });
     }
 
     /** An ICMP or ICMPv6 socket that follows the routing table. It is bound to {@code device}, if that is given. */
     static RawSocket icmp(Namespace where, boolean v6, Optional<String> device, Call call) throws HostException {
-        return where.call(
-                () -> open(
-                        v6 ? Libc.AF_INET6 : Libc.AF_INET,
-                        v6 ? Libc.IPPROTO_ICMPV6 : Libc.IPPROTO_ICMP,
-                        "ICMP",
-                        socket -> {
-                            if (device.isPresent()) {
-                                byte[] name = (device.get() + "\0").getBytes(StandardCharsets.US_ASCII);
-                                Libc.setsockopt(socket, Libc.SOL_SOCKET, Libc.SO_BINDTODEVICE, name, name.length);
-                            }
-                        }),
-                call);
+        return open(
+                where,
+                v6 ? Libc.AF_INET6 : Libc.AF_INET,
+                v6 ? Libc.IPPROTO_ICMPV6 : Libc.IPPROTO_ICMP,
+                "ICMP",
+                call,
+                socket -> {
+                    if (device.isPresent()) {
+                        byte[] name = (device.get() + "\0").getBytes(StandardCharsets.US_ASCII);
+                        Libc.setsockopt(socket, Libc.SOL_SOCKET, Libc.SO_BINDTODEVICE, name, name.length);
+                    }
+                });
     }
 
     /** A socket that sends complete IP packets, following the routing table. */
     static RawSocket packets(Namespace where, boolean v6, Call call) throws HostException {
-        return where.call(
-                () -> open(v6 ? Libc.AF_INET6 : Libc.AF_INET, Libc.IPPROTO_RAW, "IP packets", socket -> {}), call);
+        return open(where, v6 ? Libc.AF_INET6 : Libc.AF_INET, Libc.IPPROTO_RAW, "IP packets", call, socket -> {});
     }
 
     /** Receives a message whenever a link is added, changed or removed (rtnetlink, RTMGRP_LINK). */
@@ -154,20 +149,19 @@ public final class RawSocket implements AutoCloseable {
                 .putShort(0, (short) Libc.AF_NETLINK)
                 .putInt(8, groups)
                 .array();
-        return where.call(
-                () -> open(Libc.AF_NETLINK, protocol, what, socket -> Libc.bind(socket, address, address.length)),
-                call);
+        return open(where, Libc.AF_NETLINK, protocol, what, call, socket -> Libc.bind(socket, address, address.length));
     }
 
-    private interface Setup {
-        void on(int socket);
+    private static RawSocket open(Namespace where, int family, int protocol, String what, Call call, IntConsumer setup)
+            throws HostException {
+        return where.call(() -> openHere(family, protocol, what, setup), call);
     }
 
-    private static RawSocket open(int family, int protocol, String what, Setup setup) throws HostException {
+    private static RawSocket openHere(int family, int protocol, String what, IntConsumer setup) throws HostException {
         int fd = -1;
         try {
             fd = Libc.socket(family, Libc.SOCK_RAW | Libc.SOCK_CLOEXEC, protocol);
-            setup.on(fd);
+            setup.accept(fd);
             RawSocket socket = new RawSocket(fd, what, family == Libc.AF_NETLINK ? MESSAGE_BYTES : PACKET_BYTES);
             fd = -1;
             return socket;

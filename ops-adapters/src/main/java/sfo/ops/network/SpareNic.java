@@ -49,12 +49,9 @@ final class SpareNic {
         if (link.isEmpty()) {
             return Facts.NOTHING;
         }
-        Map<String, String> facts = new TreeMap<>();
-        facts.put(ClosedInterfaceAdapter.NIC, device);
+        Map<String, String> facts =
+                new TreeMap<>(ClosedInterfaceAdapter.facts(link.get(), device).values());
         facts.put(ClosedInterfaceAdapter.PLACE, ON_HOST);
-        facts.put(ClosedInterfaceAdapter.MAC, link.get().mac());
-        facts.put(ClosedInterfaceAdapter.ADDRESSES, Addresses.text(link.get().given()));
-        facts.put(ClosedInterfaceAdapter.STATE, link.get().up() ? "up" : "down");
         Sysctls.read(host, device, call).forEach((key, value) -> facts.put(SETTING + key, value));
         return new Facts(facts);
     }
@@ -119,20 +116,16 @@ final class SpareNic {
     }
 
     void revert(ClosedInterface resource, String device, Facts before, Call call) throws HostException {
+        Namespace group = Namespace.of(resource.group());
+        Optional<Ip.Link> moved = inGroupHost(resource, device, call);
         if (!before.get(ClosedInterfaceAdapter.PLACE).equals(ON_HOST)) {
             // The NIC was not in the host's network namespace before this step, so do not move it there. Only set
             // it down, unless it was up before.
-            Optional<Ip.Link> moved = inGroupHost(resource, device, call);
             if (moved.isPresent() && !before.get(ClosedInterfaceAdapter.STATE).equals("up")) {
-                ip.act(
-                        Namespace.of(resource.group()),
-                        List.of("link set dev " + moved.get().name() + " down"),
-                        call);
+                ip.act(group, List.of("link set dev " + moved.get().name() + " down"), call);
             }
             return;
         }
-        Namespace group = Namespace.of(resource.group());
-        Optional<Ip.Link> moved = inGroupHost(resource, device, call);
         Optional<Ip.Link> stayed = moved.isPresent() ? stayed(moved.get(), device, before, call) : Optional.empty();
         if (stayed.isPresent()) {
             ip.act(group, List.of("link del dev " + moved.orElseThrow().name()), call);

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -15,6 +16,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.peer.Finding;
 
 /**
  * Probes all addresses in parallel, three times over 300 ms, and ends early when all have echoed. It uses ICMP echo,
@@ -48,11 +50,11 @@ record WireProbe(Ip ip, Namespace host, Overheard overheard) implements LifeProb
             for (Map.Entry<Ip.Link, Map<InetAddress, InetAddress>> group : near.entrySet()) {
                 inquiry.neighbours(host, group.getKey(), group.getValue(), call);
             }
-            inquiry.echo(host, device, asked, call);
+            inquiry.echo(host, device, asked, 0, call);
             Map<InetAddress, Set<String>> answers =
                     inquiry.run(Inquiry.Rhythm.SHORT, any -> asked.stream().allMatch(inquiry::hasEchoed), call);
             return addresses.stream()
-                    .map(address -> finding(address, ways.getOrDefault(address, NONE), answers, inquiry))
+                    .map(address -> finding(address, Objects.requireNonNull(ways.get(address)), answers, inquiry))
                     .toList();
         }
     }
@@ -63,8 +65,6 @@ record WireProbe(Ip ip, Namespace host, Overheard overheard) implements LifeProb
             overheard.listen(host, to.device().get(), to.address(), over);
         }
     }
-
-    private static final Way NONE = new Way(Optional.empty(), false, false);
 
     /**
      * Looks up all routes with a single {@code ip} process, because starting another would use much of the probe's

@@ -63,8 +63,8 @@ class LeaseAdapterTest extends Sandbox {
         }
         ip(groupNamespace, "link set fo0 up", "route add 10.77.0.0/24 dev fo0", "route add fd77::/64 dev fo0");
         wire = lan.capture("a", 0);
-        fromHost = openSocket(groupNamespace, "fo0", RawSocket.ETH_P_ALL);
-        fromClient = openSocket(lan.client, "eth0", RawSocket.ETH_P_ALL);
+        fromHost = openSocket(groupNamespace, "fo0", TestNetwork.ETH_P_ALL);
+        fromClient = openSocket(lan.client, "eth0", TestNetwork.ETH_P_ALL);
         for (int protocol : PROTOCOLS) {
             inHost.add(openSocket(groupNamespace, "fo0", protocol));
         }

@@ -50,6 +50,8 @@ import sfo.protocol.plan.Resource.RaisedInterface;
  * appliance's group has a different name, because all group namespaces share one kernel here.
  */
 public final class TestNetwork {
+    static final int ETH_P_ALL = 0x0003;
+
     public static final String V4 = "10.77.0.100";
     public static final String V6 = "fd77::100";
     static final String MAC = "02:77:00:00:01:00";
@@ -276,7 +278,7 @@ public final class TestNetwork {
         final List<byte[]> frames = new CopyOnWriteArrayList<>();
 
         private Capture(Namespace bridge, String port) throws HostException {
-            socket = RawSocket.frames(bridge, port, RawSocket.ETH_P_ALL, call());
+            socket = RawSocket.frames(bridge, port, ETH_P_ALL, call());
             thread = new Thread(this::listen, "capture-" + port);
             thread.setDaemon(true);
             thread.start();

@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import java.util.zip.CRC32;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -137,10 +136,12 @@ public final class BridgeSinks {
         if (kind(bridge.upper()).equals("vlan") && tag.path("protocol").equals(settings.path("vlan_protocol"))) {
             return Optional.of(tag.path("id").asInt());
         }
-        return elements(ask("bridge", host, "-j vlan show dev " + bridge.name(), call)
-                        .path(0)
-                        .path("vlans"))
-                .filter(vlan -> elements(vlan.path("flags"))
+        return ask("bridge", host, "-j vlan show dev " + bridge.name(), call)
+                .path(0)
+                .path("vlans")
+                .valueStream()
+                .filter(vlan -> vlan.path("flags")
+                        .valueStream()
                         .anyMatch(flag -> flag.asText().equals("PVID")))
                 .map(vlan -> vlan.path("vlan").asInt())
                 .findFirst();
@@ -159,7 +160,7 @@ public final class BridgeSinks {
     }
 
     private List<JsonNode> links(Optional<String> namespace, Call call) throws HostException {
-        return elements(ask("ip", namespace, "-j -d link show", call)).toList();
+        return ask("ip", namespace, "-j -d link show", call).valueStream().toList();
     }
 
     private JsonNode ask(String program, Optional<String> namespace, String arguments, Call call) throws HostException {
@@ -176,10 +177,6 @@ public final class BridgeSinks {
         } catch (JsonProcessingException e) {
             throw new HostException("iproute2 did not return valid JSON: " + e.getMessage(), e);
         }
-    }
-
-    private static Stream<JsonNode> elements(JsonNode array) {
-        return StreamSupport.stream(array.spliterator(), false);
     }
 
     private static Optional<JsonNode> named(List<JsonNode> links, String name) {
