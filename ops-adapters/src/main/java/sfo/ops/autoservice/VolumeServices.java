@@ -15,7 +15,6 @@ import java.util.function.Predicate;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
@@ -52,12 +51,7 @@ public final class VolumeServices implements ServiceRuns {
     private final Destinations destinations;
 
     /** @param run a directory that is cleared at boot */
-    public VolumeServices(Path run, Exec exec, Place place) {
-        this(run, exec, place, VolumeGuard.NONE);
-    }
-
     public VolumeServices(Path run, Exec exec, Place place, VolumeGuard guard) {
-
         this(run, exec, place, guard, SyncViews.NONE, run);
     }
 
@@ -76,18 +70,13 @@ public final class VolumeServices implements ServiceRuns {
         return new AutoServicesAdapter(gate);
     }
 
-    /** The missing tools that only some kinds of service need. */
-    public static List<Lack> lacks() {
-        return Copying.lacks();
-    }
-
     @Override
     public void check(String group, AutoService service, Call call) throws HostException {
         if (service.destination().isEmpty()) {
             return;
         }
         RestoreMark.requireWhole(place.root(group, service.volume()));
-        Destination to = Destination.parse(service.destination());
+        Destination to = destination(service);
         if (to.isStream()) {
             need(group, service).check(to, call);
         } else {
@@ -97,13 +86,13 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public void probe(AutoService service, Call call) throws HostException {
-        destinations.probe(Destination.parse(service.destination()), call);
+        destinations.probe(destination(service), call);
     }
 
     @Override
     public void requireDestination(String group, AutoService service, Call call) throws HostException {
         gate.pass(group, service, call, tagged -> {
-            if (Destination.parse(service.destination()).isStream()) {
+            if (destination(service).isStream()) {
                 destinations.requireStream(group, service, need(group, service), tagged);
             } else {
                 destinations.requireCopy(group, service, tagged);
@@ -116,9 +105,8 @@ public final class VolumeServices implements ServiceRuns {
     public String adoptDestination(String group, AutoService service, boolean acceptLoss, Call call)
             throws HostException {
         return gate.pass(group, service, call, tagged -> {
-            Destination to = Destination.parse(service.destination());
             String done = service.destination() + " is now a destination of volume " + service.volume();
-            if (!to.isStream()) {
+            if (!destination(service).isStream()) {
                 destinations.adoptCopy(group, service, acceptLoss, tagged);
                 return done;
             }
@@ -133,6 +121,10 @@ public final class VolumeServices implements ServiceRuns {
     @Override
     public void needAllowed(String group, AutoService service) throws HostException {
         gate.pass(group, service, Call.within(Duration.ofSeconds(1)), tagged -> service);
+    }
+
+    private static Destination destination(AutoService service) {
+        return Destination.parse(service.destination());
     }
 
     private static String file(AutoService service) {
@@ -235,27 +227,20 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public List<String> sent(String group, AutoService service, Call call) throws HostException {
-        return gate.pass(
-                group,
-                service,
-                call,
-                tagged -> need(group, service).sent(Destination.parse(service.destination()), tagged));
+        return gate.pass(group, service, call, tagged -> need(group, service).sent(destination(service), tagged));
     }
 
     @Override
     public List<String> bases(String group, AutoService service, String since, Call call) throws HostException {
         return gate.pass(
-                group,
-                service,
-                call,
-                tagged -> need(group, service).bases(since, Destination.parse(service.destination()), tagged));
+                group, service, call, tagged -> need(group, service).bases(since, destination(service), tagged));
     }
 
     @Override
     public void send(String group, AutoService service, String name, Optional<String> since, Call call)
             throws HostException {
         gate.pass(group, service, call, tagged -> {
-            need(group, service).send(name, since, Destination.parse(service.destination()), tagged);
+            need(group, service).send(name, since, destination(service), tagged);
             return name;
         });
     }
@@ -263,7 +248,7 @@ public final class VolumeServices implements ServiceRuns {
     @Override
     public void removeSent(String group, AutoService service, String name, Call call) throws HostException {
         gate.pass(group, service, call, tagged -> {
-            need(group, service).removeSent(name, Destination.parse(service.destination()), tagged);
+            need(group, service).removeSent(name, destination(service), tagged);
             return name;
         });
     }

@@ -103,11 +103,12 @@ final class DrillRun {
         });
         Cidr address = group.interfaces().get(0).addresses().get(0);
         for (Step step : plan.steps()) {
-            String title = step.resource() instanceof Resource.MountedVolume mount
-                    ? "Mount the copy of " + mount.volume().name()
-                    : step.resource() instanceof Resource.GroupHost
-                            ? "Create an isolated network namespace"
-                            : step.resource().action();
+            String title = switch (step.resource()) {
+                case Resource.MountedVolume mount ->
+                    "Mount the copy of " + mount.volume().name();
+                case Resource.GroupHost _ -> "Create an isolated network namespace";
+                default -> step.resource().action();
+            };
             check(
                     step.id(),
                     title,

@@ -164,7 +164,6 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
         results.put(drill.group(), drill);
         Path file = parts.data().resolve(drill.group() + ".json");
         try {
-            Files.createDirectories(parts.data());
             Durable.write(file, Json.bytes(drill));
         } catch (IOException e) {
             LOG.warn("Cannot store the result of a drill in {}: {}", file, e.getMessage());

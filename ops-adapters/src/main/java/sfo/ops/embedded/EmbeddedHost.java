@@ -31,6 +31,7 @@ import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.fence.FenceAgents;
+import sfo.ops.offsite.Copying;
 import sfo.ops.path.HostWithDirectories;
 import sfo.ops.snapshot.HostSnapshots;
 import sfo.ops.volume.Mirror;
@@ -305,7 +306,7 @@ public final class EmbeddedHost implements HostWithDirectories, AutoCloseable {
         List<Views.PluginView> all = new ArrayList<>();
         adapters()
                 .forEach(a -> all.add(new Views.PluginView(a.kind().getSimpleName(), "embedded", "", true, List.of())));
-        all.add(Lack.plugin(AutoService.COPYING, "embedded", VolumeServices.lacks()));
+        all.add(Lack.plugin(AutoService.COPYING, "embedded", Copying.lacks()));
         all.addAll(fences.plugins());
         return all;
     }

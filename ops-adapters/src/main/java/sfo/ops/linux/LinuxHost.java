@@ -53,6 +53,7 @@ import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.network.gate.AddressGate;
 import sfo.ops.network.gate.NetworkChecks;
+import sfo.ops.offsite.Copying;
 import sfo.ops.offsite.RestoreMark;
 import sfo.ops.offsite.restore.EndingRestores;
 import sfo.ops.offsite.restore.RunningRestores;
@@ -423,7 +424,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
                 all.add(Lack.plugin(adapter.kind().getSimpleName(), family, adapter.lacks()));
             }
         });
-        all.add(Lack.plugin(AutoService.COPYING, "auto-service", VolumeServices.lacks()));
+        all.add(Lack.plugin(AutoService.COPYING, "auto-service", Copying.lacks()));
         all.addAll(fences.plugins());
         choices()
                 .forEach(choice -> all.add(Lack.plugin(

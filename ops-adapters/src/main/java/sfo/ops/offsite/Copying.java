@@ -53,6 +53,7 @@ public final class Copying {
         this.place = place;
     }
 
+    /** The missing tools that only some kinds of service need. */
     public static List<Lack> lacks() {
         return Exec.find("rsync").isPresent() ? List.of() : List.of(Lack.install("the command rsync", "rsync"));
     }
@@ -265,7 +266,7 @@ public final class Copying {
         return PENDING.matcher(pending.ok() ? pending.out() : "")
                 .results()
                 .map(item -> new Shortfall(
-                        Entry.escape(Rsync.unescapeBytes(item.group(2))),
+                        Rsync.entryPath(item.group(2)),
                         NO_CONTENT.matcher(item.group(1)).lookingAt(),
                         cause))
                 .toList();

@@ -71,22 +71,18 @@ final class DestinationMarks {
     }
 
     String upload(List<String> directories, List<String> options, Call call) throws HostException {
-        try {
-            Path scratch = Files.createTempDirectory("sfo-marks-");
-            try {
-                Path tree = scratch.resolve("tree");
-                Files.createDirectories(tree.resolve(DIRECTORY));
-                // Keep the directory private, because a restore copies its mode to the volume's own .sfo.
-                RunFiles.folder(tree.resolve(".sfo"), "rwx------");
-                for (String directory : directories) {
-                    Files.createDirectories(tree.resolve(directory));
-                }
-                return rsync.run(
-                        with(options, "--no-perms", "--no-owner", "--no-group", "--no-times", "--", tree + "/", target),
-                        call);
-            } finally {
-                RunFiles.delete(scratch);
+        try (var scratch = new ScratchDirectory(Files.createTempDirectory("sfo-marks-"))) {
+            Path tree = scratch.path().resolve("tree");
+            Files.createDirectories(tree.resolve(DIRECTORY));
+            // Keep the directory private, because a restore copies its mode to the volume's own .sfo.
+            RunFiles.folder(tree.resolve(".sfo"), "rwx------");
+            for (String directory : directories) {
+                Files.createDirectories(tree.resolve(directory));
             }
+            return rsync.run(
+                    with(options, "--no-perms", "--no-owner", "--no-group", "--no-times", "--", tree + "/", target),
+                    call);
+
         } catch (IOException e) {
             throw new HostException("cannot prepare the mark for " + target + ": " + e, e);
         }

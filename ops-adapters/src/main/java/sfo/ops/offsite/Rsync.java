@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.offsite.listing.Entry;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
 
@@ -249,8 +250,13 @@ public final class Rsync {
         return new String(unescapeBytes(bytes).getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
+    /** A name that rsync has printed, as the path of an {@link Entry}. */
+    public static String entryPath(String name) {
+        return Entry.escape(unescapeBytes(name));
+    }
+
     /** Undoes rsync's octal escapes. In both the name and the result, each character represents one byte. */
-    public static String unescapeBytes(String name) {
+    private static String unescapeBytes(String name) {
         return ESCAPE.matcher(name)
                 .replaceAll(octal -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(octal.group(1), 8))));
     }

@@ -95,8 +95,7 @@ public record RunHistory(List<Run> runs, List<String> retained, List<String> pat
     }
 
     Run next(Instant now) {
-        return new Run(
-                runs.isEmpty() ? 1 : runs.get(runs.size() - 1).number() + 1, now.truncatedTo(ChronoUnit.MILLIS), false);
+        return new Run(runs.isEmpty() ? 1 : runs.getLast().number() + 1, now.truncatedTo(ChronoUnit.MILLIS), false);
     }
 
     public Optional<Run> takenAt(Instant time) {

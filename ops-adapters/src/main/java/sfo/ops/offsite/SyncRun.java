@@ -90,7 +90,7 @@ record SyncRun(
                 call);
         List<Listing> earlier = earlierListings(history, scratch);
         Listing files = new Listing(metadata.directory(run).resolve(RunHistory.LIST));
-        Listing last = earlier.get(earlier.size() - 1);
+        Listing last = earlier.getLast();
         transfer.list(last, began, keepsOwners, files);
         // The listing goes first, so that the next run knows what this one may have written.
         metadata.publish(run, call);

@@ -1,6 +1,5 @@
 package sfo.ops.offsite;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -15,7 +14,6 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -189,14 +187,8 @@ final class SyncTransfer {
 
     private Listing sent() throws IOException, HostException {
         Listing sent = scratch("sent");
-        try (BufferedReader log = scratch("log").reader();
-                Writer out = sent.writer()) {
-            for (String line = log.readLine(); line != null; line = log.readLine()) {
-                Matcher file = SENT.matcher(line);
-                if (file.matches()) {
-                    out.write(Entry.escape(Rsync.unescapeBytes(file.group(1))) + "\t\n");
-                }
-            }
+        try (Writer out = sent.writer()) {
+            scratch("log").forEachMatch(SENT, file -> out.write(Rsync.entryPath(file.group(1)) + "\t\n"));
         }
         sent.sort(exec, call);
         return sent;

@@ -137,8 +137,8 @@ public final class Tiering {
         Path root = place.root(group, service.volume());
         Path directory = Tree.TOP.resolve(directory(root, service));
         return Io.TYPED.get("cannot move the files of " + service.name(), () -> {
-            List<Seen> moved = guard.confined(
-                    group, service.volume(), root, call, view -> move(new Tree(view), directory, service, files, call));
+            List<Seen> moved =
+                    guard.confined(group, service.volume(), call, live -> move(live, directory, service, files, call));
             for (Path replica : sides.subList(1, sides.size())) {
                 for (Seen file : moved) {
                     Files.deleteIfExists(new Tree(replica).at(directory.resolve(file.path())));

@@ -31,6 +31,14 @@ public final class Apt {
     private static final List<String> REMOVE = List.of("remove");
 
     /**
+     * Debian's QEMU packages. Another package can provide the same commands and conflict with these, as Proxmox's
+     * {@code pve-qemu-kvm} does.
+     */
+    private static final Set<String> QEMU_PACKAGES = Set.of("qemu-system-common", "qemu-utils", "qemu-block-extra");
+
+    private static final Set<String> QEMU_COMMANDS = Set.of("qemu-storage-daemon", "qemu-img", "qemu-io");
+
+    /**
      * The installed packages.
      *
      * @param base those that are essential, protected, required or important
@@ -79,9 +87,10 @@ public final class Apt {
     /** Returns the given packages that are not installed yet. */
     public List<String> missing(Collection<String> packages) throws HostException {
         Set<String> installed = installed().all();
-        Set<String> provided = Qemu.providedOtherwise(installed, this::hasCommand);
+        boolean otherQemu = !installed.contains("qemu-system-common")
+                && QEMU_COMMANDS.stream().allMatch(this::hasCommand);
         return packages.stream()
-                .filter(name -> !installed.contains(name) && !provided.contains(name))
+                .filter(name -> !installed.contains(name) && !(otherQemu && QEMU_PACKAGES.contains(name)))
                 .toList();
     }
 

@@ -133,7 +133,7 @@ final class HostServices {
 
     private boolean isRunning(Service service) throws HostException {
         if (hasSystemd()) {
-            String unit = service.units().get(service.units().size() - 1);
+            String unit = service.units().getLast();
             return exec.run(Call.within(LIMIT), "systemctl", "is-active", "--quiet", unit)
                     .ok();
         }

@@ -48,8 +48,7 @@ final class MissingDirectories {
 
     /** Removes what {@link #create} has returned. A directory that a client has used meanwhile stays. */
     static void remove(List<Path> created) throws HostException {
-        for (int at = created.size() - 1; at >= 0; at--) {
-            Path directory = created.get(at);
+        for (Path directory : created.reversed()) {
             try (Held parent = Held.exactly(TOP, TOP.relativize(directory.resolveSibling("")), entry -> {})) {
                 Path entry = parent.path().resolve(directory.getFileName());
                 if (!contents(entry).hasFiles()) {
@@ -58,7 +57,7 @@ final class MissingDirectories {
             } catch (NoSuchFileException | Held.Redirected movedByAClient) {
                 // It is in use.
             } catch (IOException e) {
-                throw new HostException("cannot remove " + created.get(at) + ": " + e, e);
+                throw new HostException("cannot remove " + directory + ": " + e, e);
             }
         }
     }

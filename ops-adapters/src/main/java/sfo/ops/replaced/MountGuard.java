@@ -5,7 +5,6 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.ForwardingAdapter;
 import sfo.ops.api.HostException;
-import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.ImportedPool;
@@ -20,9 +19,8 @@ record MountGuard<R extends Resource>(Adapter<R> inner, BiFunction<String, Strin
         implements ForwardingAdapter<R> {
 
     private StateDirectory directory(R resource) {
-        Volume volume =
-                resource instanceof MountedVolume mounted ? mounted.volume() : ((ImportedPool) resource).volume();
-        return directories.apply(resource.group(), volume.name());
+        return directories.apply(
+                resource.group(), ((Resource.OfVolume) resource).volume().name());
     }
 
     private StateDirectory.Served served(R resource) {

@@ -71,12 +71,8 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
         return access.root(group, volume).isPresent();
     }
 
-    interface InView<T> {
-        T on(Tree live) throws IOException, HostException;
-    }
-
     /** Works on a view of the volume in which no symbolic link is followed. The caller must have the volume's lock. */
-    <T> T withLiveView(Call call, InView<T> work) throws IOException, HostException {
+    <T> T withLiveView(Call call, VolumeGuard.InView<T> work) throws IOException, HostException {
         Path point = point(SnapshotMounts.LIVE);
         access.unmount(point, call);
         try {

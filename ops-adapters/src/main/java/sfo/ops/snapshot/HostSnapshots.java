@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
@@ -230,11 +229,10 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     }
 
     @Override
-    public <T> T confined(String group, String volume, Path root, Call call, InView<T> work)
-            throws IOException, HostException {
+    public <T> T confined(String group, String volume, Call call, InView<T> work) throws IOException, HostException {
         Catalog catalog = catalog(group, volume);
         try {
-            return catalog.withLiveView(call, live -> work.run(live.root()));
+            return catalog.withLiveView(call, work);
         } catch (IOException | HostException | RuntimeException e) {
             clean.remove(catalog);
             throw e;
@@ -402,24 +400,9 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     @Override
     public void receiveImage(String group, String volume, String id, RemoteParts parts) throws HostException {
         Catalog catalog = catalog(group, volume);
-        copyImage(
-                catalog,
-                id,
-                call -> file -> ImageParts.unpack(
-                        exec,
-                        parts,
-                        catalog.images().folder(),
-                        List.of("--transform=s/.*/"
-                                + String.valueOf(file.getFileName()).replaceAll("[&\\\\]", "\\\\$0") + "/"),
-                        lock(catalog),
-                        call));
-    }
-
-    private void copyImage(Catalog catalog, String id, Function<Call, ImageTransfer.Receiver> receiver)
-            throws HostException {
         locked(catalog, "copying an image", call -> {
             if (!catalog.ids(call).contains(id)) {
-                ImageTransfer.fetch(catalog.images(), id, receiver.apply(call));
+                ImageParts.receive(exec, parts, catalog.images(), id, lock(catalog), call);
             }
             return id;
         });

@@ -16,10 +16,13 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.exec.DaemonThreads;
+import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Tree;
+import sfo.ops.volume.SnapshotImages;
+import sfo.ops.volume.SplitBrainCopy;
 import sfo.protocol.peer.ImagePartRequest;
 
 /**
@@ -127,6 +130,30 @@ final class ImageParts {
         }
         if (Files.exists(point)) {
             catalog.access().unmount(point, Call.within(STEP));
+        }
+    }
+
+    /** Stores another appliance's snapshot image, which gets its name only when it is complete. */
+    static void receive(
+            Exec exec,
+            VolumeSnapshots.RemoteParts parts,
+            SnapshotImages images,
+            String id,
+            Cancellation cancellation,
+            Call call)
+            throws IOException, HostException {
+        Path unfinished = images.file(id + SplitBrainCopy.UNFINISHED);
+        Files.createDirectories(images.folder());
+        Files.deleteIfExists(unfinished);
+        images.needRoom();
+        try {
+            String name = String.valueOf(unfinished.getFileName()).replaceAll("[&\\\\]", "\\\\$0");
+            unpack(exec, parts, images.folder(), List.of("--transform=s/.*/" + name + "/"), cancellation, call);
+            Durable.sync(unfinished);
+            Files.move(unfinished, images.file(id));
+            Durable.sync(images.folder());
+        } finally {
+            Files.deleteIfExists(unfinished);
         }
     }
 

@@ -115,9 +115,9 @@ record RestoreState(
     /** When the replaced data was saved, if it was. A file that has changed since is in no snapshot. */
     Optional<Instant> savedAt() {
         // The step's duration dates its start only until the next step has been stored.
-        return steps.isEmpty() || !steps.get(steps.size() - 1).id().equals("save")
+        return steps.isEmpty() || !steps.getLast().id().equals("save")
                 ? Optional.empty()
-                : Optional.of(updated.minusMillis(steps.get(steps.size() - 1).millis()));
+                : Optional.of(updated.minusMillis(steps.getLast().millis()));
     }
 
     RestoreState withAbsentDestination() {

@@ -10,10 +10,7 @@ import sfo.protocol.plan.Resource;
 /** Continues a volume's restore once it is mounted, and releases its snapshots before it is unmounted. */
 record WithSnapshots<R extends Resource>(Adapter<R> inner, HostSnapshots snapshots) implements ForwardingAdapter<R> {
     private static String volume(Resource resource) {
-        return (resource instanceof Resource.MountedVolume mounted
-                        ? mounted.volume()
-                        : ((Resource.ImportedPool) resource).volume())
-                .name();
+        return ((Resource.OfVolume) resource).volume().name();
     }
 
     @Override

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.offsite.Copying;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.protocol.model.AutoService;
@@ -49,7 +50,7 @@ class ArchiveTest {
 
     @BeforeEach
     void tools() throws Exception {
-        assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
+        assumeTrue(Copying.lacks().isEmpty(), "needs rsync");
         assumeTrue(new Exec().run(call(), "rsync", "--fsync", "--version").ok(), "needs rsync 3.2.4");
         for (String name : List.of("bin", "tank", "archive")) {
             Files.createDirectory(dir.resolve(name));
@@ -80,7 +81,7 @@ class ArchiveTest {
                 "PATH=" + dir + "/bin:" + System.getenv("PATH"),
                 "RSYNC_CONNECT_PROG=rsync --daemon --config=" + dir + "/rsyncd.conf");
         Exec exec = new Exec(argv -> Stream.concat(env.stream(), argv.stream()).toList());
-        return new VolumeServices(dir.resolve("run"), exec, new Folder(dir.resolve("tank"), exec));
+        return Unguarded.services(dir.resolve("run"), exec, new Folder(dir.resolve("tank"), exec));
     }
 
     private AutoService service(Kind kind, String transport) throws HostException {

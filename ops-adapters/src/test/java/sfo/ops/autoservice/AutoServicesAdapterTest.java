@@ -37,7 +37,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
 
     /** A new instance, as after an agent restart. */
     private VolumeServices services() {
-        return new VolumeServices(dir.resolve("run"), EXEC, folder);
+        return Unguarded.services(dir.resolve("run"), EXEC, folder);
     }
 
     @Override
@@ -80,7 +80,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
         Services.let(host.adapter(), SCRUB);
         assertThat(host.history(GROUP, SCRUB, call())).isEqualTo(ServiceHistory.NONE);
         host.keep(GROUP, SCRUB, HISTORY, call());
-        VolumeServices survivor = new VolumeServices(dir.resolve("run-of-b"), EXEC, folder);
+        VolumeServices survivor = Unguarded.services(dir.resolve("run-of-b"), EXEC, folder);
         Services.let(survivor.adapter(), SCRUB);
         assertThat(survivor.history(GROUP, SCRUB, call())).isEqualTo(HISTORY);
     }
@@ -129,7 +129,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     @Test
     void ignoresRunsOfAnotherHostOnSameMachine() throws Exception {
         CompletableFuture<String> run = begin(services());
-        VolumeServices other = new VolumeServices(dir.resolve("run-of-b"), EXEC, folder);
+        VolumeServices other = Unguarded.services(dir.resolve("run-of-b"), EXEC, folder);
         Services.let(other.adapter(), SCRUB);
         Services.takeAway(other.adapter());
         assertThat(run).isNotDone();

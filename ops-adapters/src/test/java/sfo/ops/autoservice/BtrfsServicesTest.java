@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
+import sfo.ops.offsite.Copying;
 import sfo.ops.volume.fs.MountedVolumes;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.AutoService;
@@ -28,7 +29,7 @@ import sfo.testing.HostTest;
 class BtrfsServicesTest extends Sandbox {
     private static final String RECORD = "a record that is told from all others ";
     private final Path mount = dir.resolve("tank");
-    private final VolumeServices host = new VolumeServices(
+    private final VolumeServices host = Unguarded.services(
             dir.resolve("run"), EXEC, new MountedVolumes(EXEC, (g, v) -> mount, (g, v) -> Optional.empty()));
 
     @BeforeEach
@@ -114,7 +115,7 @@ class BtrfsServicesTest extends Sandbox {
 
     @Test
     void syncIsConsistentAndRemovesItsSnapshot() throws Exception {
-        assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
+        assumeTrue(Copying.lacks().isEmpty(), "needs rsync");
         Path there = Files.createDirectories(dir.resolve("there"));
         AutoService sync = startSync(there.toString(), true);
         Files.createDirectories(mount.resolve("luns"));

@@ -19,6 +19,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
+import sfo.ops.offsite.Copying;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
@@ -33,11 +34,11 @@ class CopyingTest extends Sandbox {
 
     private final Path tank = dir.resolve("tank");
     private final Path there = dir.resolve("there");
-    private final VolumeServices host = new VolumeServices(dir.resolve("run"), EXEC, new Folder(tank, EXEC));
+    private final VolumeServices host = Unguarded.services(dir.resolve("run"), EXEC, new Folder(tank, EXEC));
 
     @BeforeEach
     void folders() throws IOException {
-        assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
+        assumeTrue(Copying.lacks().isEmpty(), "needs rsync");
         sh("mkdir tank there");
         for (String own : List.of(".sfo/smb/passdb", ".snapshots/x/f", "luns/vm-1")) {
             file(own, own, then);

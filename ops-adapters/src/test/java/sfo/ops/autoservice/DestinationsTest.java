@@ -60,7 +60,7 @@ class DestinationsTest extends Sandbox {
     }
 
     private VolumeServices appliance(String name, AutoService service) throws HostException {
-        VolumeServices host = new VolumeServices(
+        VolumeServices host = Unguarded.services(
                 dir.resolve(name + "/run"),
                 exec,
                 new MountedVolumes(exec, (g, v) -> dir.resolve("tank"), (g, v) -> Optional.empty()));

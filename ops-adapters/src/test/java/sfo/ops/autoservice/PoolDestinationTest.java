@@ -52,7 +52,7 @@ class PoolDestinationTest extends Sandbox {
         Exec exec = new Exec(argv -> Stream.concat(
                         daemon.within().stream(), argv.stream().map(word -> word.equals("ssh") ? dir + "/ssh" : word))
                 .toList());
-        VolumeServices host = new VolumeServices(
+        VolumeServices host = Unguarded.services(
                 dir.resolve(name + "/run"),
                 exec,
                 new MountedVolumes(exec, (g, v) -> dir.resolve("tank"), (g, v) -> Optional.empty()));

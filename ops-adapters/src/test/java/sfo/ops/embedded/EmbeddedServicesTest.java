@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.api.TakenAway;
-import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.embedded.Volumes.VolumeId;
+import sfo.ops.offsite.Copying;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Retention;
@@ -98,7 +98,7 @@ class EmbeddedServicesTest {
     @Test
     @HostTest
     void tieredFileIsRemovedFromBothReplicas() throws Exception {
-        assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
+        assumeTrue(Copying.lacks().isEmpty(), "needs rsync");
         for (Path side : List.of(onA(), onB())) {
             Files.setLastModifiedTime(side.resolve("data/file"), FileTime.from(OLD));
         }

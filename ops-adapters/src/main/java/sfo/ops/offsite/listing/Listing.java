@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +25,10 @@ import sfo.ops.exec.Exec;
 
 /** A file of lines that begin with an escaped path and a tab. It is compressed if its name ends with {@code .gz}. */
 public record Listing(Path file) {
-    /** The work on one entry. */
+    /** The work on one line or entry. */
     @FunctionalInterface
-    public interface Visitor {
-        void visit(Entry entry) throws IOException, HostException;
+    public interface Visitor<T> {
+        void visit(T item) throws IOException, HostException;
     }
 
     private boolean isCompressed() {
@@ -40,7 +42,7 @@ public record Listing(Path file) {
                 new OutputStreamWriter(isCompressed() ? new GZIPOutputStream(out) : out, StandardCharsets.ISO_8859_1));
     }
 
-    public BufferedReader reader() throws IOException {
+    private BufferedReader reader() throws IOException {
         InputStream in = Files.newInputStream(file);
         try {
             return new BufferedReader(
@@ -56,10 +58,24 @@ public record Listing(Path file) {
         exec.need(call, "sort", "-T", String.valueOf(file.getParent()), "-o", file.toString(), file.toString());
     }
 
-    public void forEach(Visitor visitor) throws IOException, HostException {
+    public void forEach(Visitor<Entry> visitor) throws IOException, HostException {
+        forEachLine(line -> visitor.visit(parse(line)));
+    }
+
+    /** Visits the lines that match as a whole. */
+    public void forEachMatch(Pattern pattern, Visitor<Matcher> visitor) throws IOException, HostException {
+        forEachLine(line -> {
+            Matcher matcher = pattern.matcher(line);
+            if (matcher.matches()) {
+                visitor.visit(matcher);
+            }
+        });
+    }
+
+    void forEachLine(Visitor<String> visitor) throws IOException, HostException {
         try (BufferedReader lines = reader()) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                visitor.visit(parse(line));
+                visitor.visit(line);
             }
         }
     }

@@ -1,6 +1,5 @@
 package sfo.ops.offsite.listing;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Writer;
@@ -100,11 +99,9 @@ public final class TreeScan {
             Files.writeString(next.file(), "\n");
             while (Files.size(next.file()) > 0) {
                 Files.move(next.file(), level.file(), StandardCopyOption.REPLACE_EXISTING);
-                try (BufferedReader directories = level.reader();
-                        Writer below = next.writer()) {
-                    for (String line = directories.readLine(); line != null; line = directories.readLine()) {
-                        tooLong.addAll(listDirectory(Entry.inTree(line), limits, began, out, below));
-                    }
+                try (Writer below = next.writer()) {
+                    level.forEachLine(
+                            line -> tooLong.addAll(listDirectory(Entry.inTree(line), limits, began, out, below)));
                 }
             }
         }

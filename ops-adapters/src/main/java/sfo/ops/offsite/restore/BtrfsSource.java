@@ -2,7 +2,6 @@ package sfo.ops.offsite.restore;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -42,9 +41,7 @@ record BtrfsSource(Exec exec, String location) implements CopySource {
 
     @Override
     public List<Copy> states(Call call) throws HostException {
-        List<Copy> states = newestFirst(true, call);
-        Collections.reverse(states);
-        return states;
+        return newestFirst(true, call).reversed();
     }
 
     private List<Copy> newestFirst(boolean all, Call call) throws HostException {

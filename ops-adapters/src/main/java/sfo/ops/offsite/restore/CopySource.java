@@ -2,8 +2,6 @@ package sfo.ops.offsite.restore;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
@@ -100,9 +98,6 @@ interface CopySource {
      * @param snapshots in the order of their arrival
      */
     static List<String> newestFirst(List<String> snapshots) {
-        List<String> automatic = new ArrayList<>(
-                snapshots.stream().filter(SnapServices::isAutomatic).toList());
-        Collections.reverse(automatic);
-        return automatic;
+        return snapshots.stream().filter(SnapServices::isAutomatic).toList().reversed();
     }
 }

@@ -1,6 +1,5 @@
 package sfo.ops.offsite.restore;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -13,7 +12,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -78,7 +76,7 @@ final class StoredState {
     }
 
     /** Visits the selected entries, and the directories above them. */
-    private void forEach(Listing.Visitor visitor) throws IOException, HostException {
+    private void forEach(Listing.Visitor<Entry> visitor) throws IOException, HostException {
         listing.forEach(entry -> {
             String path = entry.path();
             boolean above = entry.metadata().isDirectory() && (path.isEmpty() || scope.startsWith(path + "/"));
@@ -93,20 +91,16 @@ final class StoredState {
     private Listing versions(String path) throws IOException, HostException {
         copy.listVersions(path, scratch("listed").file(), call);
         Listing versions = scratch("versions");
-        try (BufferedReader lines = scratch("listed").reader();
-                Writer out = versions.writer()) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                Matcher file = LISTED_FILE.matcher(line);
-                if (file.matches()) {
-                    String name = Entry.escape(Rsync.unescapeBytes(file.group(1)));
-                    int end = name.startsWith(RunHistory.DELETED) ? name.indexOf('/', RunHistory.DELETED.length()) : -1;
-                    int place = places.indexOf(name.substring(0, Math.max(0, end)));
-                    if (place >= 0) {
-                        out.write(String.format(
-                                Locale.ROOT, "%s\t%06d\t%s\n", name.substring(end + 1), place, file.group(2)));
-                    }
+        try (Writer out = versions.writer()) {
+            scratch("listed").forEachMatch(LISTED_FILE, file -> {
+                String name = Rsync.entryPath(file.group(1));
+                int end = name.startsWith(RunHistory.DELETED) ? name.indexOf('/', RunHistory.DELETED.length()) : -1;
+                int place = places.indexOf(name.substring(0, Math.max(0, end)));
+                if (place >= 0) {
+                    out.write(String.format(
+                            Locale.ROOT, "%s\t%06d\t%s\n", name.substring(end + 1), place, file.group(2)));
                 }
-            }
+            });
         }
         versions.sort(exec, call);
         return versions;
@@ -173,15 +167,10 @@ final class StoredState {
                             names(place).file(),
                             scratch("summed").file(),
                             call);
-                    try (BufferedReader lines = scratch("summed").reader()) {
-                        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                            Matcher file = SUMMED_FILE.matcher(line);
-                            if (file.matches()) {
-                                out.write(
-                                        Entry.escape(Rsync.unescapeBytes(file.group(1))) + "\t" + file.group(2) + "\n");
-                            }
-                        }
-                    }
+                    scratch("summed")
+                            .forEachMatch(
+                                    SUMMED_FILE,
+                                    file -> out.write(Rsync.entryPath(file.group(1)) + "\t" + file.group(2) + "\n"));
                 }
             }
         }

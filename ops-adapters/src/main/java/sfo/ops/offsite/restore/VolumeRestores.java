@@ -14,10 +14,10 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.api.VolumeSnapshots;
-import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
 import sfo.ops.iscsi.ChapSecrets;
 import sfo.ops.iscsi.LunDirectory;
+import sfo.ops.offsite.Copying;
 import sfo.ops.offsite.RestoreMark;
 import sfo.ops.server.RunFiles;
 import sfo.ops.snapshot.files.SparseFile;
@@ -88,9 +88,9 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
     }
 
     private List<SiteCopies.Copy> find(String group, String location, boolean earlier, Call call) throws HostException {
-        if (!VolumeServices.lacks().isEmpty()) {
+        if (!Copying.lacks().isEmpty()) {
             throw new HostException(
-                    "this appliance lacks " + VolumeServices.lacks().getFirst().sentence());
+                    "this appliance lacks " + Copying.lacks().getFirst().sentence());
         }
         CopySource source = source(location);
         List<SiteCopies.Copy> all;

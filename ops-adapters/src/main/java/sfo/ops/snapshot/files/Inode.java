@@ -18,9 +18,9 @@ import java.util.function.Function;
 public record Inode(long number, int mode, int links, long size, Instant changed) {
     static final Inode ABSENT = new Inode(0, 0, 0, 0, Instant.EPOCH);
 
-    private static final int TYPE = 0xf000;
-    private static final int DIRECTORY = 0x4000;
-    private static final int REGULAR = 0x8000;
+    static final int TYPE = 0xf000;
+    static final int DIRECTORY = 0x4000;
+    static final int REGULAR = 0x8000;
 
     public static Inode of(Path file) throws IOException {
         try {

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import sfo.ops.exec.Native;
 import sfo.ops.libc.Libc;
+import sfo.ops.libc.RawLibc;
 
 /**
  * Everything about a file except its content. In the strings, each character represents one byte.
@@ -27,9 +28,6 @@ import sfo.ops.libc.Libc;
  */
 public record Metadata(
         int mode, int uid, int gid, Instant modified, long device, String target, Map<String, String> attributes) {
-    private static final int TYPE = 0xf000;
-    private static final int DIRECTORY = 0x4000;
-    private static final int REGULAR = 0x8000;
     private static final int SYMBOLIC_LINK = 0xa000;
     private static final int AT_SYMLINK_NOFOLLOW = 0x100;
     private static final long UTIME_OMIT = (1L << 30) - 2;
@@ -63,10 +61,6 @@ public record Metadata(
         static native int lchown(byte[] path, int uid, int gid);
 
         static native int utimensat(int directory, byte[] path, long[] times, int flags);
-
-        static native int open(byte[] path, int flags);
-
-        static native int close(int fd);
     }
 
     /** @param withAttributes false to leave the extended attributes out */
@@ -81,7 +75,7 @@ public record Metadata(
                 (int) value.apply("gid"),
                 ((FileTime) value.apply("lastModifiedTime")).toInstant(),
                 (long) value.apply("rdev"),
-                (mode & TYPE) == SYMBOLIC_LINK ? target(file) : "",
+                (mode & Inode.TYPE) == SYMBOLIC_LINK ? target(file) : "",
                 withAttributes ? attributes(file) : Map.of());
     }
 
@@ -118,28 +112,30 @@ public record Metadata(
         if (!Native.isAvailable()) {
             return Optional.of(Files.newInputStream(file));
         }
-        int descriptor = checked(C.open(Tree.terminated(file), Libc.O_PATH_CLOEXEC), file);
+        int descriptor = checked(RawLibc.open(Tree.terminated(file), Libc.O_PATH_CLOEXEC), file);
         try {
             Path same = Path.of("/proc/self/fd/" + descriptor);
             return Files.isRegularFile(same) ? Optional.of(Files.newInputStream(same)) : Optional.empty();
         } finally {
-            C.close(descriptor);
+            RawLibc.close(descriptor);
         }
     }
 
     public boolean isDirectory() {
-        return (mode & TYPE) == DIRECTORY;
+        return (mode & Inode.TYPE) == Inode.DIRECTORY;
     }
 
     public boolean isFile() {
-        return (mode & TYPE) == REGULAR;
+        return (mode & Inode.TYPE) == Inode.REGULAR;
     }
 
     /** Creates a symbolic link, a FIFO, a socket or a device file. */
     public void createSpecial(Path file) throws IOException {
         byte[] path = Tree.terminated(file);
         checked(
-                (mode & TYPE) == SYMBOLIC_LINK ? C.symlink(terminated(target), path) : C.mknod(path, mode, device),
+                (mode & Inode.TYPE) == SYMBOLIC_LINK
+                        ? C.symlink(terminated(target), path)
+                        : C.mknod(path, mode, device),
                 file);
     }
 
@@ -153,8 +149,8 @@ public record Metadata(
                 checked(C.lremovexattr(path, terminated(name)), file);
             }
         }
-        if ((mode & TYPE) != SYMBOLIC_LINK) {
-            Files.setAttribute(file, "unix:mode", mode & ~TYPE);
+        if ((mode & Inode.TYPE) != SYMBOLIC_LINK) {
+            Files.setAttribute(file, "unix:mode", mode & ~Inode.TYPE);
         }
         for (Map.Entry<String, String> attribute : attributes.entrySet()) {
             byte[] value = attribute.getValue().getBytes(StandardCharsets.ISO_8859_1);

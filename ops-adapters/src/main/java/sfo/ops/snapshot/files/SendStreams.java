@@ -104,8 +104,8 @@ public final class SendStreams {
             return 0;
         }
         List<Hints.Range> ranges = all.computeIfAbsent(inode, any -> new ArrayList<>(1));
-        boolean adjacent = !ranges.isEmpty() && ranges.get(ranges.size() - 1).end() == start;
-        long from = adjacent ? ranges.remove(ranges.size() - 1).start() : start;
+        boolean adjacent = !ranges.isEmpty() && ranges.getLast().end() == start;
+        long from = adjacent ? ranges.removeLast().start() : start;
         ranges.add(new Hints.Range(from, length < 0 || start + length < 0 ? Long.MAX_VALUE : start + length));
         return adjacent ? 0 : 1;
     }

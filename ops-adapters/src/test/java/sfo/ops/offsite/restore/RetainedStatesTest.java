@@ -22,6 +22,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.autoservice.Services;
+import sfo.ops.autoservice.Unguarded;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.ZfsDaemon;
@@ -129,7 +130,7 @@ exit 20
     private void runSchedule(long seed, AutoService service) throws Exception {
         boolean zfs = service.syncsTo(Destination.Kind.ZFS);
         GroupDefinition group = Services.DEFINITION.withServices(List.of(service));
-        VolumeServices host = new VolumeServices(dir.resolve("run"), exec, place);
+        VolumeServices host = Unguarded.services(dir.resolve("run"), exec, place);
         host.adapter().apply(new AutoServices("g1", group.services()), call());
         host.requireDestination("g1", service, call());
         Random random = new Random(seed);
@@ -237,7 +238,7 @@ find data -exec sh -c 'for f; do getfattr -hd -m - "$f" | paste -s; done' sh {} 
     void aPathThatIsTooLongDoesNotStopTheSync() throws Exception {
         AutoService service = createService(0);
         GroupDefinition group = Services.DEFINITION.withServices(List.of(service));
-        VolumeServices host = new VolumeServices(dir.resolve("run"), exec, place);
+        VolumeServices host = Unguarded.services(dir.resolve("run"), exec, place);
         host.adapter().apply(new AutoServices("g1", group.services()), call());
         run(
                 "bash",

@@ -26,6 +26,7 @@ import sfo.ops.api.SiteCopies.Content;
 import sfo.ops.api.SiteCopies.Copy;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.autoservice.Services;
+import sfo.ops.autoservice.Unguarded;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.RsyncCopy;
@@ -98,7 +99,7 @@ class RoundTripTest extends Sandbox {
     }
 
     private String sync(String volume, AutoService service) throws HostException {
-        VolumeServices host = new VolumeServices(dir.resolve("run"), exec, place(volume));
+        VolumeServices host = Unguarded.services(dir.resolve("run"), exec, place(volume));
         group = group.withServices(List.of(service));
         host.adapter().apply(new AutoServices("g1", group.services()), call());
         host.requireDestination("g1", service, call());

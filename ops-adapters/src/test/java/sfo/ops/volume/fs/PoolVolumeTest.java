@@ -21,6 +21,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.Services;
+import sfo.ops.autoservice.Unguarded;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.volume.ZfsDaemon;
 import sfo.ops.volume.snapshot.SnapshotVolume;
@@ -254,7 +255,7 @@ class PoolVolumeTest extends Sandbox {
         write("tank/data/home/f", "child");
         Path copy = Files.createDirectory(dir.resolve("copy"));
         Zfs zfs = new Zfs(EXEC, daemon.within());
-        VolumeServices host = new VolumeServices(
+        VolumeServices host = Unguarded.services(
                 dir.resolve("run"),
                 EXEC,
                 new MountedVolumes(EXEC, zfs, (g, v) -> dir.resolve(v), (g, v) -> Optional.empty()));
