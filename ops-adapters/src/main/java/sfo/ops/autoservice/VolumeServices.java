@@ -62,7 +62,7 @@ public final class VolumeServices implements ServiceRuns {
         this.place = place;
         this.gate = new Gate(run, exec, place, views);
         this.copying = new Copying(exec, place);
-        this.tiering = new Tiering(exec, place, guard);
+        this.tiering = new Tiering(exec, place, guard, copying);
         this.destinations = new Destinations(exec, place, gate, uploads.resolveSibling("destinations"));
     }
 

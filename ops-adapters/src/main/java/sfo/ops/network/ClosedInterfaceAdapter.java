@@ -20,7 +20,9 @@ import sfo.protocol.plan.Resource.ClosedInterface;
  * shared NIC it is a macvlan or an ipvlan; see also {@link SpareNic}. The resource still {@link #holds} after {@link
  * OpenInterfaceAdapter} has opened it, so that a recovering saga sees this step as done.
  */
-final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
+record ClosedInterfaceAdapter(
+        Ip ip, Namespace host, Announcer announcer, FreeAddressAdapter free, SpareNic spare, Needs needs)
+        implements Adapter<ClosedInterface> {
     static final String NIC = "nic";
     static final String PLACE = "place";
     static final String IN_GROUP_HOST = "group host";
@@ -29,25 +31,6 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
     static final String STATE = "state";
     /** The fact that marks an ipvlan. It is absent for a macvlan, to match the checkpoints of earlier releases. */
     private static final String IPVLAN = "ipvlan";
-
-    private final Ip ip;
-    private final Namespace host;
-    private final Announcer announcer;
-    private final FreeAddressAdapter free;
-    private final SpareNic spare;
-
-    private final Needs needs;
-
-    ClosedInterfaceAdapter(
-            Ip ip, Namespace host, Announcer announcer, FreeAddressAdapter free, SecondMac secondMac, Needs needs) {
-        this.ip = ip;
-        this.host = host;
-        this.announcer = announcer;
-        this.free = free;
-        this.spare = new SpareNic(ip, host, free, secondMac);
-
-        this.needs = needs;
-    }
 
     /**
      * The NIC for the interface on this appliance.

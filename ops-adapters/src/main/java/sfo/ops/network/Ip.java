@@ -18,13 +18,7 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.model.Nic;
 
 /** Runs {@code ip} in batch mode, with one process for any number of queries or changes. */
-public final class Ip {
-    private final Exec exec;
-
-    public Ip(Exec exec) {
-        this.exec = exec;
-    }
-
+public record Ip(Exec exec) {
     /**
      * A device as {@code ip} reports it.
      *

@@ -68,7 +68,7 @@ public final class Network implements AutoCloseable {
         return List.of(
                 new GroupHostAdapter(ip, announcer, hostLink, needs),
                 free,
-                new ClosedInterfaceAdapter(ip, host, announcer, free, secondMac, needs),
+                new ClosedInterfaceAdapter(ip, host, announcer, free, new SpareNic(ip, host, free, secondMac), needs),
                 lease,
                 new RaisedInterfaceAdapter(ip, host, ports, secondMac, needs),
                 open);

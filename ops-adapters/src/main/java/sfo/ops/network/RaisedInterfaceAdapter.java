@@ -212,7 +212,6 @@ record RaisedInterfaceAdapter(Ip ip, Namespace host, SwitchPorts ports, SecondMa
                 + gateways.keySet().stream().map(InetAddress::getHostAddress).collect(Collectors.joining(", "))
                 + " is not responding";
         Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
-
         boolean proved = oneAnswered || proveByNeighbours(resource, group, link, call);
         if (!proved && resource.fallback().orElseThrow() == RaisedInterface.Fallback.NEIGHBOUR) {
             throw new HostException(silent + " on NIC " + nic.device()

@@ -22,23 +22,9 @@ import sfo.protocol.plan.Resource.FreeAddress;
  * known to pass a second MAC address, the NIC stays on the host and the group gets a macvlan on it. Otherwise the NIC
  * moves into the group's namespace.
  */
-final class SpareNic {
+record SpareNic(Ip ip, Namespace host, FreeAddressAdapter free, SecondMac secondMac) {
     private static final String ON_HOST = "host";
     private static final String SETTING = "setting ";
-
-    private final Ip ip;
-    private final Namespace host;
-    private final FreeAddressAdapter free;
-    private final Nics nics;
-    private final SecondMac secondMac;
-
-    SpareNic(Ip ip, Namespace host, FreeAddressAdapter free, SecondMac secondMac) {
-        this.secondMac = secondMac;
-        this.ip = ip;
-        this.host = host;
-        this.free = free;
-        this.nics = new Nics(ip, host);
-    }
 
     Facts inspect(ClosedInterface resource, String device, Call call) throws HostException {
         Optional<Ip.Link> moved = inGroupHost(resource, device, call);
@@ -62,7 +48,7 @@ final class SpareNic {
         Optional<Ip.Link> moved = inGroupHost(resource, device, call);
         if (moved.isEmpty()) {
             Ip.Link nic = Nics.named(device, ip.links(host, call), slot);
-            Optional<String> use = nics.whyNotSpare(nic, call);
+            Optional<String> use = new Nics(ip, host).whyNotSpare(nic, call);
             if (use.isPresent()) {
                 throw new HostException(
                         "cannot move NIC " + device + " into network namespace " + group + ": " + use.get()

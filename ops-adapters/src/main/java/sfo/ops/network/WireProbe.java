@@ -16,7 +16,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.protocol.model.Cidr;
-import sfo.protocol.peer.Finding;
 
 /**
  * Probes all addresses in parallel, three times over 300 ms, and ends early when all have echoed. It uses ICMP echo,

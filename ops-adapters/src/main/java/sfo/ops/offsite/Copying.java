@@ -21,7 +21,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 
 /** Implements auto-sync with rsync, and resolves the source directory of a sync or tier service. */
-public final class Copying {
+public record Copying(Exec exec, Place place) {
     /** Directories that are never copied: the agent's state, which includes users and secrets, and the snapshots. */
     static final List<String> OWN = List.of(".sfo", SnapshotVolume.FOLDER);
     /** The directory of LUN files. A copy of a LUN is useless if it is taken while initiators write. */
@@ -44,14 +44,6 @@ public final class Copying {
 
     /** The changes of a file that is to be sent, or of a hard link to one. */
     private static final Pattern NO_CONTENT = Pattern.compile("[<>]f|hf.{0,2}[+cst]");
-
-    private final Exec exec;
-    private final Place place;
-
-    public Copying(Exec exec, Place place) {
-        this.exec = exec;
-        this.place = place;
-    }
 
     /** The missing tools that only some kinds of service need. */
     public static List<Lack> lacks() {

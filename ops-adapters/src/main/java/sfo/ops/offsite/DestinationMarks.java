@@ -82,7 +82,6 @@ final class DestinationMarks {
             return rsync.run(
                     with(options, "--no-perms", "--no-owner", "--no-group", "--no-times", "--", tree + "/", target),
                     call);
-
         } catch (IOException e) {
             throw new HostException("cannot prepare the mark for " + target + ": " + e, e);
         }

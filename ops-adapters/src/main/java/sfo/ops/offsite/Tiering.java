@@ -30,20 +30,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 
 /** Implements auto-tier: selects files, archives them and removes them from the volume. */
-public final class Tiering {
-
-    private final Exec exec;
-    private final Place place;
-    private final VolumeGuard guard;
-    private final Copying copying;
-
-    public Tiering(Exec exec, Place place, VolumeGuard guard) {
-        this.guard = guard;
-        this.exec = exec;
-        this.place = place;
-        this.copying = new Copying(exec, place);
-    }
-
+public record Tiering(Exec exec, Place place, VolumeGuard guard, Copying copying) {
     private static Path directory(Path root, AutoService service) throws HostException {
         return Io.TERSE.get("path \"" + service.path() + "\"", () -> Held.resolve(root, service.path()));
     }

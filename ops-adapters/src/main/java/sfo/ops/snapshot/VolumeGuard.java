@@ -8,7 +8,6 @@ import sfo.protocol.model.AutoService;
 
 /** Prevents auto-services from running during a restore, and from deleting snapshots that are in use. */
 public interface VolumeGuard {
-
     @FunctionalInterface
     interface Work<T> {
         T run() throws HostException;

@@ -22,8 +22,10 @@ import sfo.protocol.json.Json;
  * <p>The entry points at a "sink", a port that is always down. The interface still gets the frames, because a bridge that
  * carries a foreign MAC address is promiscuous. Unlike a local entry, this one moves as soon as the address appears on
  * another port. Guests therefore reach the next active appliance even if this agent is dead.
+ *
+ * @param host the namespace of the appliance's NICs; empty for the agent's own
  */
-public final class BridgeSinks {
+public record BridgeSinks(Exec exec, Optional<String> host) {
     private static final Pattern NAME = Pattern.compile("veth\\d-\\p{XDigit}{8}");
     private static final Set<String> STACKED = Set.of("macvlan", "ipvlan", "vlan");
 
@@ -35,15 +37,6 @@ public final class BridgeSinks {
         String name() {
             return link.path("ifname").asText();
         }
-    }
-
-    private final Exec exec;
-    private final Optional<String> host;
-
-    /** @param host the namespace of the appliance's NICs; empty for the agent's own */
-    public BridgeSinks(Exec exec, Optional<String> host) {
-        this.exec = exec;
-        this.host = host;
     }
 
     /** Whether this is either end of a sink. Deleting one end also deletes the other, and the bridge's entry. */

@@ -20,19 +20,7 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
 
 /** The network probes of {@code sfo check}: address gate, gateways and path MTU. */
-public final class NetworkChecks {
-    private final Exec exec;
-    private final LifeProbe probe;
-    private final Settings settings;
-    private final AddressGate gate;
-
-    public NetworkChecks(Exec exec, LifeProbe probe, Settings settings, AddressGate gate) {
-        this.exec = exec;
-        this.probe = probe;
-        this.settings = settings;
-        this.gate = gate;
-    }
-
+public record NetworkChecks(Exec exec, LifeProbe probe, Settings settings, AddressGate gate) {
     public List<Reason> of(GroupDefinition group, Call call) throws HostException {
         List<Reason> found = new ArrayList<>(gate(group, call));
         for (FailoverInterface slot : group.interfaces()) {

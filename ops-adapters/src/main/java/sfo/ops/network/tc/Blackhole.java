@@ -9,14 +9,8 @@ import sfo.ops.exec.Exec;
  * clients see only packet loss, and inspections find nothing to repair. The queueing discipline is built into every
  * kernel that has traffic control, and ends when the device is deleted or leaves its namespace.
  */
-public final class Blackhole {
+public record Blackhole(Exec exec) {
     private static final String KIND = "blackhole";
-
-    private final Exec exec;
-
-    public Blackhole(Exec exec) {
-        this.exec = exec;
-    }
 
     /** Idempotent. */
     public void add(String namespace, String device, Call call) throws HostException {
