@@ -108,7 +108,7 @@ public final class EmbeddedClient {
     /** Opens an iSCSI LUN lazily. */
     public Handle disk(String address, String iqn, Lun lun) {
         return new Handle(address, "LUN " + lun.number() + " of " + iqn, holder -> {
-            VolumeId volume = TargetAdapters.volume(world, holder.appliance(), holder.group(), iqn, lun)
+            VolumeId volume = ServerAdapters.volume(world, holder.appliance(), holder.group(), iqn, lun)
                     .orElseThrow(
                             () -> new IOException(iqn + " is not served at " + address + " by " + holder.appliance()));
             return new Place(volume, lun.path(), false);

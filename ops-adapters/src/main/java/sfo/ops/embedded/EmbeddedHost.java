@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import sfo.config.load.Settings;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
@@ -106,12 +106,7 @@ public final class EmbeddedHost implements HostWithDirectories, AutoCloseable {
     }
 
     /** @param death the action to run when a test injects the {@code die} fault */
-    static EmbeddedHost open(Path root, String appliance, String mirrorAddress, List<String> witnesses, Runnable death)
-            throws HostException {
-        return open(root, appliance, mirrorAddress, witnesses, List.of(), death);
-    }
-
-    private static EmbeddedHost open(
+    static EmbeddedHost open(
             Path root,
             String appliance,
             String mirrorAddress,
@@ -196,9 +191,8 @@ public final class EmbeddedHost implements HostWithDirectories, AutoCloseable {
         all.add(faults.around(mounts.check()));
         all.add(snapshots.around(faults.around(mounts)));
         all.add(snapshots.around(faults.around(new Pools(mounts))));
-        all.addAll(new NetworkAdapters(this).all());
-        all.addAll(new ServerAdapters(this).all());
-        all.addAll(new TargetAdapters(this).all());
+        new NetworkAdapters(this).all().forEach(adapter -> all.add(faults.around(adapter)));
+        new ServerAdapters(this).all().forEach(adapter -> all.add(faults.around(adapter)));
         all.add(faults.around(services.adapter()));
         return all;
     }
@@ -343,9 +337,9 @@ public final class EmbeddedHost implements HostWithDirectories, AutoCloseable {
                 return List.of();
             }
             List<String> lines = Files.readAllLines(file);
-            return Stream.iterate(0, i -> i < lines.size(), i -> i + 1)
+            return IntStream.range(0, lines.size())
                     .filter(i -> volumesAndAddresses.stream().anyMatch(lines.get(i)::contains))
-                    .map(i -> file + ":" + (i + 1) + ": " + lines.get(i))
+                    .mapToObj(i -> file + ":" + (i + 1) + ": " + lines.get(i))
                     .toList();
         });
     }

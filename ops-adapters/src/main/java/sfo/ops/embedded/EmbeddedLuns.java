@@ -12,7 +12,6 @@ import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.exec.SecretFile;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
-import sfo.protocol.model.MirrorState.Sync;
 
 /** The LUN files of an embedded host. They are sparse, because a full volume is not simulated. */
 record EmbeddedLuns(EmbeddedHost host) implements LunFiles {
@@ -20,10 +19,7 @@ record EmbeddedLuns(EmbeddedHost host) implements LunFiles {
     public boolean make(String group, Lun lun, Call call) throws HostException {
         VolumeId id = new VolumeId(group, lun.volume());
         return host.act(() -> host.world().locked(() -> {
-            if (!host.mounts().isMounted(id)) {
-                throw new IOException(id + " is not mounted on " + host.appliance());
-            }
-            Path file = Volumes.inside(host.volumes().data(id), lun.path());
+            Path file = Volumes.inside(host.mounts().root(id), lun.path());
             if (Files.exists(file)) {
                 if (Files.size(file) != lun.bytes()) {
                     throw new IOException("LUN " + lun.number() + ": " + file + " has " + Files.size(file)
@@ -63,11 +59,8 @@ record EmbeddedLuns(EmbeddedHost host) implements LunFiles {
     public void remove(String group, Lun lun, Call call) throws HostException {
         VolumeId id = new VolumeId(group, lun.volume());
         host.change(() -> {
-            Files.deleteIfExists(Volumes.inside(host.volumes().data(id), lun.path()));
-            if (host.volumes().settle(id).sync() == Sync.REPLICATING) {
-                String peer = host.volumes().running(id).peer();
-                Path replica = new Volumes(host.world(), peer).data(id);
-                Files.deleteIfExists(Volumes.inside(replica, lun.path()));
+            for (Path side : host.volumes().sides(id, host.volumes().settle(id))) {
+                Files.deleteIfExists(Volumes.inside(side, lun.path()));
             }
         });
     }

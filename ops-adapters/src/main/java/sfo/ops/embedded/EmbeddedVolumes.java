@@ -3,7 +3,6 @@ package sfo.ops.embedded;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -13,33 +12,20 @@ import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
-import sfo.protocol.model.MirrorState.Sync;
 
 /** The embedded volumes for auto-services. A snapshot is a copy, and a scrub reads every file. */
 record EmbeddedVolumes(EmbeddedHost host) implements Place {
     @Override
     public Path root(String group, String volume) throws HostException {
-        VolumeId id = new VolumeId(group, volume);
-        return host.act(() -> {
-            if (!host.mounts().isMounted(id)) {
-                throw new IOException(id + " is not mounted on " + host.appliance());
-            }
-            return host.volumes().data(id);
-        });
+        return host.act(() -> host.mounts().root(new VolumeId(group, volume)));
     }
 
     /** The volume's root, and that of its replica while the mirror is replicating. */
     @Override
     public List<Path> sides(String group, String volume) throws HostException {
-        Path root = root(group, volume);
+        root(group, volume); // Fails unless the volume is mounted.
         VolumeId id = new VolumeId(group, volume);
-        return host.act(() -> {
-            List<Path> sides = new ArrayList<>(List.of(root));
-            if (host.volumes().settle(id).sync() == Sync.REPLICATING) {
-                sides.add(new Volumes(host.world(), host.volumes().running(id).peer()).data(id));
-            }
-            return sides;
-        });
+        return host.act(() -> host.volumes().sides(id, host.volumes().settle(id)));
     }
 
     @Override

@@ -37,6 +37,14 @@ record FileSystems(EmbeddedHost host, Volumes volumes) implements Adapter<Resour
         return Files.exists(file(id));
     }
 
+    /** @throws IOException unless the volume is mounted */
+    Path root(VolumeId id) throws IOException {
+        if (!isMounted(id)) {
+            throw new IOException(id + " is not mounted on " + host.appliance());
+        }
+        return volumes.data(id);
+    }
+
     /** The volume that an appliance has mounted at {@code mountPoint}. */
     static Optional<VolumeId> at(World world, String appliance, String mountPoint) throws IOException {
         Path folder = folder(world, appliance);

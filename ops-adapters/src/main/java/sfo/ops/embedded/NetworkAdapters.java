@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
 import sfo.ops.api.Adapter;
-import sfo.ops.faults.Faults;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
@@ -43,16 +42,13 @@ record NetworkAdapters(EmbeddedHost host) {
     }
 
     List<Adapter<? extends Resource>> all() {
-        Faults faults = host.faults();
         return List.of(
-                faults.around(groupHost()),
-                faults.around(closed()),
-                faults.around(Leases.adapter(host)),
-                faults.around(free()),
-                faults.around(new Opening<>(
-                        Resource.RaisedInterface.class, Resource.RaisedInterface::definition, State.RAISED)),
-                faults.around(
-                        new Opening<>(Resource.OpenInterface.class, Resource.OpenInterface::definition, State.OPEN)));
+                groupHost(),
+                closed(),
+                Leases.adapter(host),
+                free(),
+                new Opening<>(Resource.RaisedInterface.class, Resource.RaisedInterface::definition, State.RAISED),
+                new Opening<>(Resource.OpenInterface.class, Resource.OpenInterface::definition, State.OPEN));
     }
 
     static Path groupHost(World world, String appliance, String group) {
@@ -141,8 +137,8 @@ record NetworkAdapters(EmbeddedHost host) {
         }
     }
 
-    private void needGroupHost(String group) throws IOException {
-        if (!Files.isDirectory(folder(group))) {
+    static void needGroupHost(EmbeddedHost host, String group) throws IOException {
+        if (!Files.isDirectory(groupHost(host.world(), host.appliance(), group))) {
             throw new IOException("the network namespace of group " + group + " does not exist on " + host.appliance());
         }
     }
@@ -202,7 +198,7 @@ record NetworkAdapters(EmbeddedHost host) {
 
             @Override
             void make(Resource.ClosedInterface r) throws IOException {
-                needGroupHost(r.group());
+                needGroupHost(host, r.group());
                 remove(r.group(), r.definition().slot());
                 put(r.group(), wanted(r.definition(), State.CLOSED));
             }
@@ -278,7 +274,7 @@ record NetworkAdapters(EmbeddedHost host) {
 
         @Override
         void make(R r) throws IOException {
-            needGroupHost(r.group());
+            needGroupHost(host, r.group());
             FailoverInterface definition = definitions.apply(r);
             String slot = definition.slot();
             Optional<Interface> there = read(r.group(), slot);

@@ -1,10 +1,8 @@
 package sfo.ops.embedded;
 
-import java.util.List;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.protocol.plan.Resource.MountedVolume;
@@ -18,11 +16,6 @@ record Pools(FileSystems fileSystems) implements Adapter<ImportedPool> {
     @Override
     public Class<ImportedPool> kind() {
         return ImportedPool.class;
-    }
-
-    @Override
-    public List<Lack> lacks() {
-        return fileSystems.lacks();
     }
 
     @Override

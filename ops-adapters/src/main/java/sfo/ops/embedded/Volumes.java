@@ -89,6 +89,13 @@ record Volumes(World world, String appliance) {
         return folder(id).resolve("data");
     }
 
+    /** The volume's root, and that of its replica if the mirror is replicating. */
+    List<Path> sides(VolumeId id, Entry entry) throws IOException {
+        return entry.sync() == Sync.REPLICATING
+                ? List.of(data(id), new Volumes(world, running(id).peer()).data(id))
+                : List.of(data(id));
+    }
+
     Optional<Entry> entry(VolumeId id) throws IOException {
         return Disk.read(folder(id).resolve("record.json"), Entry.class);
     }
@@ -203,10 +210,8 @@ record Volumes(World world, String appliance) {
             if (byClient && !entry.written()) {
                 record(id, entry.writtenTo());
             }
-            Disk.writeAt(inside(data(id), file), offset, bytes);
-            if (entry.sync() == Sync.REPLICATING) {
-                Path replica = new Volumes(world, running(id).peer()).data(id);
-                Disk.writeAt(inside(replica, file), offset, bytes);
+            for (Path side : sides(id, entry)) {
+                Disk.writeAt(inside(side, file), offset, bytes);
             }
             return true;
         });

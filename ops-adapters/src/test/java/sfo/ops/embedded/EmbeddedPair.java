@@ -56,7 +56,8 @@ final class EmbeddedPair implements AutoCloseable {
 
     EmbeddedHost open(String name) throws HostException {
         String address = name.equals("a") ? "10.78.0.11" : "10.78.0.12";
-        EmbeddedHost host = EmbeddedHost.open(root, name, address, List.of("10.77.0.254"), deaths::incrementAndGet);
+        EmbeddedHost host =
+                EmbeddedHost.open(root, name, address, List.of("10.77.0.254"), List.of(), deaths::incrementAndGet);
         opened.add(host);
         return host;
     }

@@ -40,7 +40,7 @@ class LeasesTest {
 
     @Test
     void expiredLeaseSilencesOpenInterface(@TempDir Path folder) throws Exception {
-        EmbeddedHost host = EmbeddedHost.open(folder, "a", "127.0.0.1", List.of(), () -> {});
+        EmbeddedHost host = EmbeddedHost.open(folder, "a", "127.0.0.1", List.of(), List.of(), () -> {});
         World world = World.at(folder);
         host.passUntil(GROUP, System.nanoTime() + MINUTE, call());
         EmbeddedPair.apply(host, new Resource.GroupHost("g"));
@@ -56,7 +56,7 @@ class LeasesTest {
 
     @Test
     void ungrantedLeaseBlocksTrafficUntilReverted(@TempDir Path folder) throws Exception {
-        EmbeddedHost host = EmbeddedHost.open(folder, "a", "127.0.0.1", List.of(), () -> {});
+        EmbeddedHost host = EmbeddedHost.open(folder, "a", "127.0.0.1", List.of(), List.of(), () -> {});
         World world = World.at(folder);
         EmbeddedPair.apply(host, new Resource.GroupHost("g"));
         EmbeddedPair.apply(host, new Resource.ClosedInterface("g", SLOT, "a"));
