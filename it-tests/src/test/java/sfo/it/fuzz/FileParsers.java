@@ -90,7 +90,8 @@ final class FileParsers {
             ImportRules.decided(
                     GROUP,
                     ROOTS,
-                    ShareImporter.read(file("shares/input", input), new Exec(), Call.within(Duration.ofSeconds(5))),
+                    ShareImporter.read(
+                            List.of(file("shares/input", input)), new Exec(), Call.within(Duration.ofSeconds(5))),
                     share -> true,
                     false);
         }

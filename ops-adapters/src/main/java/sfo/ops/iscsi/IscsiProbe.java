@@ -5,12 +5,9 @@ import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.iscsi.Iscsi.Chap;
 import sfo.ops.network.Namespace;
-import sfo.protocol.model.Cidr;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
@@ -43,13 +40,7 @@ public final class IscsiProbe {
                         () -> {
                             Map<String, String> silent = new LinkedHashMap<>();
                             for (IscsiTarget target : targets) {
-                                ask(
-                                        Cidr.literal("address", TargetLogin.portal(address, target)),
-                                        target,
-                                        target.chapUser()
-                                                .map(user -> new Chap(user, secrets.getOrDefault(target.name(), ""))),
-                                        silent,
-                                        call);
+                                ask(address, target, secrets.getOrDefault(target.name(), ""), silent, call);
                             }
                             return silent;
                         },
@@ -58,11 +49,9 @@ public final class IscsiProbe {
                                 .sum()));
     }
 
-    private static void ask(
-            InetAddress server, IscsiTarget target, Optional<Chap> chap, Map<String, String> silent, Call call) {
+    private static void ask(String address, IscsiTarget target, String secret, Map<String, String> silent, Call call) {
         int millis = (int) Math.max(1, Math.min(PATIENCE, call.left().toMillis()));
-        try (Iscsi session =
-                new Iscsi(server, IscsiServerAdapter.PORT, TargetLogin.initiator(target), target.iqn(), chap, millis)) {
+        try (Iscsi session = TargetLogin.open(address, target, secret, millis)) {
             for (Lun lun : target.luns()) {
                 String said = ask(session, lun);
                 if (!said.isEmpty()) {

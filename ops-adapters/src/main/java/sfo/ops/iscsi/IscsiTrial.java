@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import sfo.ops.api.HostException;
 import sfo.ops.server.Scratch;
 import sfo.ops.server.Trial;
@@ -50,13 +49,8 @@ public record IscsiTrial() implements Trial {
                 new IscsiTarget("t", IscsiTarget.iqn(scratch.group, "t"), 1, List.of(lun), List.of(), List.of());
         new IscsiServerAdapter(scratch.servers)
                 .apply(new IscsiServer(scratch.group, List.of(target), scratch.mounts()), scratch.call);
-        try (Iscsi session = scratch.connect(address -> new Iscsi(
-                address,
-                IscsiServerAdapter.PORT,
-                TargetLogin.initiator(target),
-                target.iqn(),
-                Optional.empty(),
-                Scratch.MILLIS))) {
+        try (Iscsi session =
+                scratch.connect(address -> TargetLogin.open(address.getHostAddress(), target, "", Scratch.MILLIS))) {
             scratch.expectFlush("WRITE", file, () -> session.write(1, ones(1), WRITE, 0, 0, 0, 0, 0, 0, 0, 1, 0));
             scratch.expectFlush(
                     "WRITE SAME", file, () -> session.write(1, ones(1), WRITE_SAME, 0, 0, 0, 0, 0, 0, 0, BLOCKS, 0));

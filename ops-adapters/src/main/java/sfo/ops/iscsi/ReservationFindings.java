@@ -4,12 +4,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.network.Namespace;
-import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
@@ -37,8 +35,7 @@ public final class ReservationFindings {
                 continue;
             }
             String secret = TargetLogin.secret(group.name(), target, mountPoints);
-            String address = TargetLogin.portal(
-                    group.interfaces().get(0).addresses().get(0).host(), target);
+            String address = group.interfaces().get(0).addresses().get(0).host();
             if (Namespace.of(group.name())
                     .call(() -> hasRegistrations(address, target, secret, unstored, call), call)) {
                 found.add(warning(target, kernel));
@@ -49,14 +46,8 @@ public final class ReservationFindings {
 
     private static boolean hasRegistrations(
             String address, IscsiTarget target, String secret, List<Lun> luns, Call call) {
-        Optional<Iscsi.Chap> chap = target.chapUser().map(user -> new Iscsi.Chap(user, secret));
-        try (Iscsi session = new Iscsi(
-                Cidr.literal("address", address),
-                IscsiServerAdapter.PORT,
-                TargetLogin.initiator(target),
-                target.iqn(),
-                chap,
-                (int) Math.max(1, call.left().toMillis()))) {
+        try (Iscsi session = TargetLogin.open(
+                address, target, secret, (int) Math.max(1, call.left().toMillis()))) {
             for (Lun lun : luns) {
                 if (session.registrations(lun.number()) > 0) {
                     return true;

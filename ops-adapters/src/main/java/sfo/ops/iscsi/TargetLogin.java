@@ -1,9 +1,13 @@
 package sfo.ops.iscsi;
 
+import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import sfo.ops.api.HostException;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.IscsiTarget;
 
 /** How a client inside the group's network namespace logs in to a target. */
@@ -37,5 +41,12 @@ public final class TargetLogin {
         return target.chapUser().isEmpty()
                 ? ""
                 : ChapSecrets.of(target.chapUser().get(), mounts);
+    }
+
+    /** Logs in from the calling thread's network namespace. The secret is unused if the target has no CHAP user. */
+    static Iscsi open(String address, IscsiTarget target, String secret, int millis) throws IOException {
+        InetAddress server = Cidr.literal("address", portal(address, target));
+        Optional<Iscsi.Chap> chap = target.chapUser().map(user -> new Iscsi.Chap(user, secret));
+        return new Iscsi(server, IscsiServerAdapter.PORT, initiator(target), target.iqn(), chap, millis);
     }
 }

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.drbd.DrbdMirror;
@@ -84,11 +83,10 @@ record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
                 && former(group, volume)
                         .filter(record -> record.role() == Role.PRIMARY)
                         .isPresent();
-        return Stream.of(volume)
-                .filter(any -> served)
-                .map(any -> ReasonCode.CONVERSION_UNFINISHED.warns(
+        return !served
+                ? List.of()
+                : List.of(ReasonCode.CONVERSION_UNFINISHED.warns(
                         "volume " + volume.name() + " on " + self + " has not been converted to DRBD yet",
-                        "on the active appliance, run: sfo cdp convert " + group + "/" + volume.name()))
-                .toList();
+                        "on the active appliance, run: sfo cdp convert " + group + "/" + volume.name()));
     }
 }

@@ -204,7 +204,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
                                 Stream.of(
                                         new SmbServerAdapter(exec, servers),
                                         new NfsServerAdapter(exec, servers),
-                                        new AnsweringSharesAdapter(exec),
+                                        new AnsweringSharesAdapter(),
                                         new IscsiServerAdapter(servers),
                                         new AnsweringTargetsAdapter(this::mountPoint)))
                         .toList()));
@@ -242,7 +242,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
                 withoutOffline(
                         new SmbServerAdapter(exec, servers),
                         new ByKernel<>(Resource.NfsServer::kernel, kernelNfs, new NfsServerAdapter(exec, servers)),
-                        new AnsweringSharesAdapter(exec)));
+                        new AnsweringSharesAdapter()));
         families.put(
                 "target",
                 withoutOffline(

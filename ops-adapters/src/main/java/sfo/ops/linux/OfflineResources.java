@@ -53,6 +53,48 @@ final class OfflineResources {
      */
     private record Running(Resource server, Optional<Set<String>> withheld) {}
 
+    /** What a server or a whole group serves. */
+    private record Content(
+            List<Share> shares, List<IscsiTarget> targets, Map<String, String> mounts, boolean kernelNfs) {
+        static Content of(Resource server) {
+            return switch (server) {
+                case Resource.SmbServer smb -> new Content(smb.shares(), List.of(), smb.mounts(), false);
+                case Resource.NfsServer nfs -> new Content(nfs.shares(), List.of(), nfs.mounts(), nfs.kernel());
+                case Resource.IscsiServer iscsi -> new Content(List.of(), iscsi.targets(), iscsi.mounts(), false);
+                default -> throw new IllegalArgumentException(server + " is not a server");
+            };
+        }
+
+        Map<String, String> faults() throws HostException {
+            Map<String, String> faults = new TreeMap<>();
+            for (String mount : mounts.values()) {
+                if (!Io.TYPED.get("cannot inspect " + mount, () -> AllocatedFiles.isMounted(Path.of(mount)))) {
+                    // Report no faults, so that no share is taken offline. The unmounted volume must fail the
+                    // whole operation instead.
+                    return faults;
+                }
+            }
+            for (Share share : shares) {
+                ShareChecks.fault(share, mounts, kernelNfs)
+                        .ifPresent(fault -> faults.put(ResourceNames.of(share), fault));
+            }
+            for (IscsiTarget target : targets) {
+                faults.putAll(TargetChecks.faults(target, mounts));
+            }
+            restoring().forEach((name, reason) -> faults.put(name, reason.text()));
+            return faults;
+        }
+
+        Map<String, Reason> restoring() throws HostException {
+            Map<String, Reason> found = new TreeMap<>();
+            for (Map.Entry<String, String> mount : mounts.entrySet()) {
+                found.putAll(new RestoreLog(Path.of(mount.getValue()))
+                        .offline(ResourceNames.paths(shares, targets, mount.getKey())));
+            }
+            return found;
+        }
+    }
+
     private final Map<Path, Running> running = new ConcurrentHashMap<>();
     private final Path directory;
     private volatile Consumer<String> repaired = group -> {};
@@ -73,9 +115,7 @@ final class OfflineResources {
      */
     Set<String> toWithhold(Resource server) throws HostException {
         Set<String> names = new TreeSet<>(faults(server).keySet());
-        List<Share> shares = server instanceof Resource.SmbServer smb
-                ? smb.shares()
-                : server instanceof Resource.NfsServer nfs ? nfs.shares() : List.of();
+        List<Share> shares = Content.of(server).shares();
         if (shares.isEmpty() || restoring(server).isEmpty()) {
             restoringSince.remove(file(server));
             return names;
@@ -109,39 +149,7 @@ final class OfflineResources {
 
     /** The faults of the server's resources, by resource name. */
     static Map<String, String> faults(Resource server) throws HostException {
-        if (server instanceof Resource.SmbServer smb) {
-            return faults(smb.shares(), List.of(), smb.mounts(), false);
-        }
-        if (server instanceof Resource.NfsServer nfs) {
-            return faults(nfs.shares(), List.of(), nfs.mounts(), nfs.kernel());
-        }
-        Resource.IscsiServer iscsi = (Resource.IscsiServer) server;
-        return faults(List.of(), iscsi.targets(), iscsi.mounts(), false);
-    }
-
-    private static Map<String, String> faults(
-            List<Share> shares, List<IscsiTarget> targets, Map<String, String> mounts, boolean kernelNfs)
-            throws HostException {
-        Map<String, String> faults = new TreeMap<>();
-        for (String mount : mounts.values()) {
-            try {
-                if (!AllocatedFiles.isMounted(Path.of(mount))) {
-                    // Report no faults, so that no share is taken offline. The unmounted volume must fail the
-                    // whole operation instead.
-                    return faults;
-                }
-            } catch (IOException e) {
-                throw new HostException("cannot inspect " + mount + ": " + e, e);
-            }
-        }
-        for (Share share : shares) {
-            ShareChecks.fault(share, mounts, kernelNfs).ifPresent(fault -> faults.put(ResourceNames.of(share), fault));
-        }
-        for (IscsiTarget target : targets) {
-            faults.putAll(TargetChecks.faults(target, mounts));
-        }
-        restoring(shares, targets, mounts).forEach((name, reason) -> faults.put(name, reason.text()));
-        return faults;
+        return Content.of(server).faults();
     }
 
     /** The names of the resources that were left out of any of the group's servers. */
@@ -182,10 +190,11 @@ final class OfflineResources {
     }
 
     List<Reason> report(GroupDefinition group, Map<String, String> mounts) throws HostException {
-        Map<String, String> faults =
-                faults(group.shares(), group.targets(), mounts, group.byKernel().contains(KernelServer.NFS));
+        Content content = new Content(
+                group.shares(), group.targets(), mounts, group.byKernel().contains(KernelServer.NFS));
+        Map<String, String> faults = content.faults();
         Set<String> withheld = withheld(group.name());
-        Map<String, Reason> restoring = restoring(group.shares(), group.targets(), mounts);
+        Map<String, Reason> restoring = content.restoring();
         boolean paused = isPaused(withheld);
         if (paused ? restoring.isEmpty() : !faults.keySet().containsAll(withheld)) {
             repaired.accept(group.name());
@@ -213,24 +222,7 @@ final class OfflineResources {
 
     /** The server's resources that a restore from a snapshot is replacing. */
     static Set<String> restoring(Resource server) throws HostException {
-        if (server instanceof Resource.SmbServer smb) {
-            return restoring(smb.shares(), List.of(), smb.mounts()).keySet();
-        }
-        if (server instanceof Resource.NfsServer nfs) {
-            return restoring(nfs.shares(), List.of(), nfs.mounts()).keySet();
-        }
-        Resource.IscsiServer iscsi = (Resource.IscsiServer) server;
-        return restoring(List.of(), iscsi.targets(), iscsi.mounts()).keySet();
-    }
-
-    private static Map<String, Reason> restoring(
-            List<Share> shares, List<IscsiTarget> targets, Map<String, String> mounts) throws HostException {
-        Map<String, Reason> found = new TreeMap<>();
-        for (Map.Entry<String, String> mount : mounts.entrySet()) {
-            found.putAll(new RestoreLog(Path.of(mount.getValue()))
-                    .offline(ResourceNames.paths(shares, targets, mount.getKey())));
-        }
-        return found;
+        return Content.of(server).restoring().keySet();
     }
 
     /** @param withheld the resources that were left out of the server; absent while the server is being changed */

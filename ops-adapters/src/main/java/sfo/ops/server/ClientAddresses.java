@@ -15,10 +15,15 @@ public final class ClientAddresses {
      */
     public static Optional<Boolean> covers(String entry, String address) {
         try {
-            return Optional.of((entry.contains("/") ? Cidr.parse(entry) : single(entry)).contains(single(address)));
+            return Optional.of(network(entry).contains(single(address)));
         } catch (Invalid notNumeric) {
             return Optional.empty();
         }
+    }
+
+    /** @throws Invalid unless the entry is an address or a network */
+    public static Cidr network(String entry) {
+        return entry.contains("/") ? Cidr.parse(entry) : single(entry);
     }
 
     private static Cidr single(String text) {

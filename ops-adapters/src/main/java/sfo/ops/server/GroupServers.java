@@ -6,8 +6,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +26,6 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
-import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
@@ -92,10 +89,6 @@ public final class GroupServers {
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
     /** @param runDir the agent's run directory; each server uses {@code servers/GROUP/KIND} below it */
-    public GroupServers(Exec exec, Path runDir) {
-        this(exec, runDir, new Preload.Policy(Bundled::read, kind -> true, List.of()));
-    }
-
     public GroupServers(Exec exec, Path runDir, Preload.Policy libraries) {
         this.libraries = libraries;
         this.exec = exec;
@@ -307,6 +300,11 @@ public final class GroupServers {
         return programs;
     }
 
+    /** The server's oldest process of this name. */
+    public Optional<ProcessHandle> process(Server server, String program) throws HostException {
+        return Optional.ofNullable(programs(server).get(program)).flatMap(ProcessHandle::of);
+    }
+
     private static Instant startOf(long pid) {
         return ProcessHandle.of(pid)
                 .flatMap(process -> process.info().startInstant())
@@ -340,18 +338,14 @@ public final class GroupServers {
     }
 
     private static boolean hasThreadInView(Server server, Path process, Map<Path, Boolean> views) {
-        try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
-            for (Path thread : threads) {
-                try {
-                    if (isInView(server, thread, views)) {
-                        return true;
-                    }
-                } catch (IOException ended) {
-                    // Another thread may still be running.
+        for (Path thread : ProcFs.list(process.resolve("task"))) {
+            try {
+                if (isInView(server, thread, views)) {
+                    return true;
                 }
+            } catch (IOException ended) {
+                // Another thread may still be running.
             }
-        } catch (IOException | DirectoryIteratorException ended) {
-            return false;
         }
         return false;
     }

@@ -69,11 +69,7 @@ public final class ShareDirectories {
     public static List<String> clients(Share share) throws HostException {
         for (String client : share.clients()) {
             try {
-                if (client.contains("/")) {
-                    Cidr.parse(client);
-                } else {
-                    Cidr.literal("client", client);
-                }
+                Cidr.client(client);
             } catch (sfo.protocol.model.Invalid e) {
                 throw new HostException("share " + share.name() + ", client " + client
                         + ": expected an address or a network, such as 10.0.0.7 or 10.0.0.0/24");

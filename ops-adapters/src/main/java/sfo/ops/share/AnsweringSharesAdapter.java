@@ -10,7 +10,6 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
-import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
@@ -31,14 +30,6 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
     private static final Duration RETRY_WINDOW = Duration.ofSeconds(1);
 
     private static final Duration RETRY = Duration.ofMillis(50);
-
-    private final SmbProbe smb;
-    private final NfsProbe nfs;
-
-    public AnsweringSharesAdapter(Exec exec) {
-        this.smb = new SmbProbe();
-        this.nfs = new NfsProbe();
-    }
 
     @Override
     public Class<AnsweringShares> kind() {
@@ -104,9 +95,9 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
 
     private Map<String, String> silent(AnsweringShares resource, List<Share> shares, Call call) throws HostException {
         Map<String, String> silent = new LinkedHashMap<>();
-        smb.ask(resource.group(), resource.address(), of(Share.Protocol.SMB, shares), call)
+        SmbProbe.ask(resource.group(), resource.address(), of(Share.Protocol.SMB, shares), call)
                 .forEach((name, said) -> keep(silent, "SMB " + name, said));
-        nfs.ask(resource.group(), resource.address(), of(Share.Protocol.NFS, shares), call)
+        NfsProbe.ask(resource.group(), resource.address(), of(Share.Protocol.NFS, shares), call)
                 .forEach((name, said) -> keep(silent, "NFS " + name, said));
         return silent;
     }

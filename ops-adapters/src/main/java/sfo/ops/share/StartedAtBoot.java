@@ -93,7 +93,9 @@ public final class StartedAtBoot {
         }
         found.addAll(naming("etc/default/zfs", List.of(pool), ""));
         List<String> scans = enabled(SCAN);
-        if (!scans.isEmpty() && backing.startsWith("/dev/") && isEmpty("etc/zfs/zpool.cache")) {
+        if (!scans.isEmpty()
+                && backing.startsWith("/dev/")
+                && read("etc/zfs/zpool.cache").isEmpty()) {
             found.add("/" + scans.get(0) + ": imports every pool found on disk, including pool " + pool + " on "
                     + backing + ", which bypasses replication");
         }
@@ -121,11 +123,12 @@ public final class StartedAtBoot {
         return names;
     }
 
-    private boolean isEmpty(String file) throws HostException {
+    /** The file's bytes as text; empty if it does not exist. */
+    private String read(String file) throws HostException {
         try {
-            return Files.size(root.resolve(file)) == 0;
+            return Files.readString(root.resolve(file), StandardCharsets.ISO_8859_1);
         } catch (NoSuchFileException e) {
-            return true;
+            return "";
         } catch (IOException e) {
             throw new HostException("cannot read /" + file + ": " + e.getMessage(), e);
         }
@@ -140,14 +143,7 @@ public final class StartedAtBoot {
                         .put(name)
                         .array(),
                 StandardCharsets.ISO_8859_1);
-        try {
-            return Files.readString(root.resolve(file), StandardCharsets.ISO_8859_1)
-                    .contains(entry);
-        } catch (NoSuchFileException e) {
-            return false;
-        } catch (IOException e) {
-            throw new HostException("cannot read /" + file + ": " + e.getMessage(), e);
-        }
+        return read(file).contains(entry);
     }
 
     private List<String> enabled(Service service) throws HostException {
@@ -181,20 +177,14 @@ public final class StartedAtBoot {
 
     private List<String> naming(String file, List<String> names, String why) throws HostException {
         List<String> found = new ArrayList<>();
-        try {
-            int number = 0;
-            for (String line : Files.readAllLines(root.resolve(file), StandardCharsets.ISO_8859_1)) {
-                number++;
-                String text = line.strip();
-                boolean comment = text.startsWith("#") || text.startsWith(";");
-                if (!comment && names.stream().anyMatch(name -> names(text, name))) {
-                    found.add("/" + file + ":" + number + ": " + text + why);
-                }
+        int number = 0;
+        for (String line : read(file).lines().toList()) {
+            number++;
+            String text = line.strip();
+            boolean comment = text.startsWith("#") || text.startsWith(";");
+            if (!comment && names.stream().anyMatch(name -> names(text, name))) {
+                found.add("/" + file + ":" + number + ": " + text + why);
             }
-        } catch (NoSuchFileException e) {
-            return found;
-        } catch (IOException e) {
-            throw new HostException("cannot read /" + file + ": " + e.getMessage(), e);
         }
         return found;
     }

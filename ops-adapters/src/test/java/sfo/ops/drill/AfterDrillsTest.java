@@ -12,7 +12,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
-import sfo.ops.server.GroupServers;
+import sfo.ops.server.TestServers;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.protocol.control.Drill;
 import sfo.protocol.model.GroupDefinition;
@@ -34,7 +34,7 @@ class AfterDrillsTest extends Sandbox {
         try (ReplicaDrills drills = new ReplicaDrills(new ReplicaDrills.Parts(
                 EXEC,
                 (name, of, scratch, run) -> new UnreadableReplica(run),
-                new GroupServers(EXEC, dir.resolve("servers")),
+                TestServers.in(EXEC, dir.resolve("servers")),
                 dir.resolve("data"),
                 dir.resolve("run"),
                 (name, of) -> dir.resolve(name).resolve(of),

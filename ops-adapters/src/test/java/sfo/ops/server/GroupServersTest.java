@@ -28,11 +28,11 @@ import sfo.testing.HostTest;
 
 @HostTest
 class GroupServersTest extends Sandbox {
-    private final GroupServers servers = new GroupServers(EXEC, dir);
+    private final GroupServers servers = TestServers.in(EXEC, dir);
 
     @Test
     void underSystemdAServerIsAUnitOfItsOwn() {
-        Server server = new GroupServers(EXEC, Path.of("/run/sfo")).server("office", "smb");
+        Server server = TestServers.in(EXEC, Path.of("/run/sfo")).server("office", "smb");
         assertThat(GroupServers.asUnit(server, List.of("smbd"), Path.of("/log")))
                 .startsWith("systemd-run", "--quiet", "--collect", "--unit=sfo-office-smb")
                 .contains("--property=OOMPolicy=continue")

@@ -11,6 +11,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.CommandsContract;
 import sfo.ops.server.GroupServers;
+import sfo.ops.server.TestServers;
 import sfo.ops.share.nfs.NfsServerAdapter;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.protocol.model.Share;
@@ -26,7 +27,7 @@ class ChangedServersOnHostTest extends Sandbox {
             new ServerHost(this, "smbd", "smbcontrol", "ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send");
 
     abstract class Change<R extends Resource> extends CommandsContract<R> {
-        final GroupServers servers = new GroupServers(exec, dir.resolve("run"));
+        final GroupServers servers = TestServers.in(exec, dir.resolve("run"));
 
         abstract R server(Share... shares);
 

@@ -30,6 +30,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.iscsi.AnsweringTargetsAdapter;
 import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers;
+import sfo.ops.server.TestServers;
 import sfo.ops.share.nfs.NfsServerAdapter;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.protocol.model.IscsiTarget;
@@ -110,7 +111,7 @@ public final class ServerHost {
      * namespace.
      */
     public GroupServers servers(String appliance) {
-        return new GroupServers(EXEC, sandbox.dir.resolve(appliance));
+        return TestServers.in(EXEC, sandbox.dir.resolve(appliance));
     }
 
     public Map<String, String> mounts() {
@@ -170,7 +171,7 @@ public final class ServerHost {
 
     /** Runs the failover's verification step, which throws if any share does not answer. */
     public void verify(List<Share> shares) throws HostException {
-        new AnsweringSharesAdapter(EXEC).apply(new AnsweringShares(group, shares, ADDRESS), call());
+        new AnsweringSharesAdapter().apply(new AnsweringShares(group, shares, ADDRESS), call());
     }
 
     public void verify(IscsiTarget... targets) throws HostException {

@@ -1,12 +1,12 @@
 package sfo.ops.share.importer;
 
-import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import sfo.ops.server.ClientAddresses;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Invalid;
 
@@ -44,20 +44,11 @@ final class Networks {
     }
 
     private static boolean contains(String outer, String inner) {
-        Cidr a = parse(outer);
-        Cidr b = parse(inner);
-        return a.isV6() == b.isV6()
-                && a.prefix() <= b.prefix()
-                && leadingBits(a, a.prefix()).equals(leadingBits(b, a.prefix()));
-    }
-
-    private static BigInteger leadingBits(Cidr network, int count) {
-        byte[] bytes = network.address().getAddress();
-        return new BigInteger(1, bytes).shiftRight(bytes.length * 8 - count);
+        return ClientAddresses.network(outer).contains(ClientAddresses.network(inner));
     }
 
     private static String half(String text, boolean upper) {
-        Cidr network = parse(text);
+        Cidr network = ClientAddresses.network(text);
         byte[] bytes = network.address().getAddress();
         for (int bit = network.prefix(); bit < bytes.length * 8; bit++) {
             int mask = 0x80 >> (bit % 8);
@@ -75,13 +66,5 @@ final class Networks {
         } catch (UnknownHostException e) {
             throw new IllegalStateException("address of " + bytes.length + " bytes", e);
         }
-    }
-
-    private static Cidr parse(String text) {
-        if (text.contains("/")) {
-            return Cidr.parse(text);
-        }
-        InetAddress address = Cidr.literal("client", text);
-        return new Cidr(address, address.getAddress().length * 8);
     }
 }

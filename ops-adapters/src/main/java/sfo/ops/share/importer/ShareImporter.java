@@ -25,14 +25,6 @@ public final class ShareImporter {
     private ShareImporter() {}
 
     /**
-     * @throws Invalid if the file is unreadable, malformed or of an unknown format
-     * @throws HostException if testparm is missing or times out
-     */
-    public static List<Import.Item> read(Path file, Exec exec, Call call) throws HostException {
-        return read(List.of(file), exec, call);
-    }
-
-    /**
      * Reads files together, so that the defaults in one file apply to the shares in another. If a listed file is also
      * included by another file, it is read only where it is included.
      *

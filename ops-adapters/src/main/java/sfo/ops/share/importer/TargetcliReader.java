@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import sfo.protocol.control.TargetImport;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Invalid;
@@ -49,7 +48,8 @@ record TargetcliReader(Path file, TargetImporter importer) {
         if (!target.path("fabric").asText().equals("iscsi")) {
             throw new Invalid("fabric", target.path("fabric").asText(), "iscsi");
         }
-        List<JsonNode> enabled = elements(target.path("tpgs"))
+        List<JsonNode> enabled = target.path("tpgs")
+                .valueStream()
                 .filter(tpg -> tpg.path("enable").asBoolean(true))
                 .toList();
         if (enabled.size() != 1) {
@@ -60,7 +60,7 @@ record TargetcliReader(Path file, TargetImporter importer) {
         if (everyone && tpg.at("/attributes/demo_mode_write_protect").asInt(1) == 1) {
             throw TargetImporter.unsupported("demo_mode_write_protect", "1", "its LUNs are always writable");
         }
-        List<JsonNode> acls = elements(tpg.path("node_acls")).toList();
+        List<JsonNode> acls = tpg.path("node_acls").valueStream().toList();
         if (!everyone && acls.isEmpty()) {
             throw new Invalid(
                     "node_acls",
@@ -85,7 +85,8 @@ record TargetcliReader(Path file, TargetImporter importer) {
                         !entrance.path("chap_mutual_userid").asText("").isEmpty())) {
             lost.add("chap_mutual_userid (mutual CHAP)");
         }
-        if (elements(tpg.path("portals"))
+        if (tpg.path("portals")
+                .valueStream()
                 .anyMatch(portal -> portal.path("port").asInt(3260) != 3260
                         || !portal.path("ip_address").asText().matches("0\\.0\\.0\\.0|\\[::0?]"))) {
             lost.add("portals (it listens on port 3260 of the failover addresses)");
@@ -156,9 +157,5 @@ record TargetcliReader(Path file, TargetImporter importer) {
                 store.path("dev").asText(),
                 Optional.of(store.path("wwn").asText("")).filter(serial -> !serial.isEmpty()),
                 Optional.of(store.path("size").asLong()).filter(size -> size > 0));
-    }
-
-    private static Stream<JsonNode> elements(JsonNode array) {
-        return StreamSupport.stream(array.spliterator(), false);
     }
 }

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
@@ -174,8 +173,8 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
                 .lines()
                 .filter(line -> !line.contains(",nohide,"))
                 .map(line -> line.substring(1, Math.max(1, line.indexOf('\t'))))
-                .collect(Collectors.toCollection(TreeSet::new))
-                .stream()
+                .distinct()
+                .sorted()
                 .collect(Collectors.joining(" "));
     }
 
@@ -288,8 +287,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
             return;
         }
         RunFiles.delete(server.file(READY));
-        Optional<ProcessHandle> recovery =
-                Optional.ofNullable(servers.programs(server).get(RECOVERY)).flatMap(ProcessHandle::of);
+        Optional<ProcessHandle> recovery = servers.process(server, RECOVERY);
         List<String> silence =
                 List.of("/bin/sh", script(server), "silence", server.folder().toString());
         if (recovery.isPresent()

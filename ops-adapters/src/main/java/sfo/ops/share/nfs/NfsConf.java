@@ -77,26 +77,21 @@ public final class NfsConf {
 
     /** Renders the configuration without resolving host names or netgroups, so rules that use them match no client. */
     public static String render(NfsServer server) throws HostException {
-        return render(server, Map.of());
+        return rendered(server, Map.of()).config().text();
     }
 
-    /**
-     * Renders the configuration. The NFSv4 server scope and owner are the group's name, not the host's, so clients see
-     * the same server after a failover and can reclaim their state.
-     *
-     * <p>{@code Filesystem_Id} keeps the fsid attribute stable. It does not affect file handles. These contain the ID
-     * of the underlying file system, so they stay valid only on a block-level replica.
-     */
-    static String render(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
-        return rendered(server, addresses).config().text();
-    }
-
-    /** The results of {@link #render} and {@link #exports}. */
+    /** @param exports the IDs and mount paths that the server reports when it serves all exports, sorted */
     record Rendered(ServerConfig config, String exports) {}
 
     /**
      * Renders the configuration and the export list together. Decoding the shares only once saves time in a failover
      * with many exports.
+     *
+     * <p>The NFSv4 server scope and owner are the group's name, not the host's, so clients see the same server after a
+     * failover and can reclaim their state.
+     *
+     * <p>{@code Filesystem_Id} keeps the fsid attribute stable. It does not affect file handles. These contain the ID
+     * of the underlying file system, so they stay valid only on a block-level replica.
      */
     static Rendered rendered(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
         List<Block> blocks = blocks(server);
@@ -111,11 +106,6 @@ public final class NfsConf {
                 server.settings().map(ServerSettings::nfsLease),
                 FlushRules.of(server.settings(), server.shares(), server.mounts(), server.state()));
         return new Rendered(new ServerConfig(out.toString(), options), exports(blocks));
-    }
-
-    /** The IDs and mount paths that the server reports when it serves all exports, sorted. */
-    static String exports(NfsServer server) throws HostException {
-        return exports(blocks(server));
     }
 
     private static String exports(List<Block> blocks) {

@@ -19,15 +19,7 @@ public final class NfsGroupCache {
         for (Server server : servers.all("nfs")) {
             if (RunFiles.read(server.file("ganesha.conf")).contains("Manage_Gids")
                     && servers.programs(server).containsKey("ganesha.nfsd")) {
-                exec.need(
-                        call,
-                        "dbus-send",
-                        "--bus=unix:path=" + server.file("dbus.sock"),
-                        "--print-reply",
-                        "--reply-timeout=2000",
-                        "--dest=org.ganesha.nfsd",
-                        "/org/ganesha/nfsd/admin",
-                        "org.ganesha.nfsd.admin.purge_gids");
+                exec.need(call, NfsServerAdapter.dbusSend(server, "admin", "admin.purge_gids"), "");
             }
         }
     }

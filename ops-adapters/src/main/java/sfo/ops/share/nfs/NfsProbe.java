@@ -51,12 +51,15 @@ public final class NfsProbe {
     private static final String NOT_PERMITTED = "the server is not permitted to open files (%s); in a container, allow"
             + " CAP_DAC_READ_SEARCH and the system call open_by_handle_at";
 
+    private NfsProbe() {}
+
     /**
      * Returns each export's error, or an empty string if it answers. Restricted exports are probed over loopback, which
      * is always allowed. Loopback also replaces an IPv6 address, because that address is unreachable while its
      * interface is down.
      */
-    public Map<String, String> ask(String group, String address, List<Share> shares, Call call) throws HostException {
+    public static Map<String, String> ask(String group, String address, List<Share> shares, Call call)
+            throws HostException {
         Map<String, String> errors = new LinkedHashMap<>();
         List<NfsExport> open = new ArrayList<>();
         List<NfsExport> local = new ArrayList<>();

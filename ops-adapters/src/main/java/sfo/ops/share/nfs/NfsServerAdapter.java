@@ -6,12 +6,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
@@ -117,10 +114,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     /** Stops Ganesha before its helper daemons, because it may need them to finish its last requests. */
     private void finishRequests(Server server, Call call) throws HostException {
         if (Files.exists(server.file(LOADED)) && Preload.GANESHA_RECOVERY.isLoadedIn(servers, server)) {
-            Optional<ProcessHandle> ganesha = Optional.ofNullable(
-                            servers.programs(server).get("ganesha.nfsd"))
-                    .flatMap(ProcessHandle::of);
-            ganesha.ifPresent(ProcessHandle::destroy);
+            servers.process(server, "ganesha.nfsd").ifPresent(ProcessHandle::destroy);
             Poll.QUICKLY.within(call.atMost(Duration.ofSeconds(1)), () -> !servers.listens(server, PORT));
             // Delete the log, or GroupServers.stop would report this exit as a crash.
             RunFiles.delete(server.file("output.log"));
@@ -138,10 +132,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     public boolean holds(NfsServer resource, Facts facts) {
         try {
             return facts.get("running").equals("yes")
-                    && ServerConfig.of(facts)
-                            .equals(NfsConf.rendered(resource, addresses.current(resource))
-                                    .config())
-                    && facts.get("exports").equals(NfsConf.exports(resource));
+                    && new NfsConf.Rendered(ServerConfig.of(facts), facts.get("exports"))
+                            .equals(NfsConf.rendered(resource, addresses.current(resource)));
         } catch (HostException wrongResource) {
             return false;
         }
@@ -310,15 +302,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     }
 
     private Exec.Output showExports(Server server, Call call) throws HostException {
-        Exec.Output reply = exec.run(
-                call,
-                "dbus-send",
-                "--bus=unix:path=" + server.file("dbus.sock"),
-                "--print-reply",
-                "--reply-timeout=2000",
-                "--dest=org.ganesha.nfsd",
-                "/org/ganesha/nfsd/ExportMgr",
-                "org.ganesha.nfsd.exportmgr.ShowExports");
+        Exec.Output reply = exec.run(call, dbusSend(server, "ExportMgr", "exportmgr.ShowExports"), "");
         if (reply.ok() && !reply.out().startsWith("method return")) {
             throw new HostException("dbus-send printed no reply from the NFS server of " + server.group() + ": "
                     + reply.out().strip());
@@ -326,15 +310,26 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         return reply;
     }
 
+    /** The command that calls a method of Ganesha over its private D-Bus. */
+    static List<String> dbusSend(Server server, String object, String method) {
+        return List.of(
+                "dbus-send",
+                "--bus=unix:path=" + server.file("dbus.sock"),
+                "--print-reply",
+                "--reply-timeout=2000",
+                "--dest=org.ganesha.nfsd",
+                "/org/ganesha/nfsd/" + object,
+                "org.ganesha.nfsd." + method);
+    }
+
     /** Parses the sorted export IDs and pseudo paths, without Ganesha's own root export. */
     static String exports(String reply) {
-        return EXPORT
-                .matcher(reply)
+        return EXPORT.matcher(reply)
                 .results()
                 .filter(export -> !export.group(1).equals("0"))
-                .map((MatchResult export) -> export.group(1) + export.group(2))
-                .collect(Collectors.toCollection(TreeSet::new))
-                .stream()
+                .map(export -> export.group(1) + export.group(2))
+                .distinct()
+                .sorted()
                 .collect(Collectors.joining(" "));
     }
 

@@ -1,5 +1,7 @@
 package sfo.ops.share.nfs;
 
+import static sfo.ops.share.nfs.Nfs4Session.need;
+
 import com.sun.jna.Function;
 import com.sun.jna.Native;
 import java.io.IOException;
@@ -216,9 +218,5 @@ public record NfsTrial(Exec exec) implements Trial {
     private static ByteBuffer succeeded(ByteBuffer reply) throws IOException {
         need(Rpc.number(reply));
         return reply;
-    }
-
-    private static void need(int status) throws IOException {
-        Nfs4Session.need(status);
     }
 }

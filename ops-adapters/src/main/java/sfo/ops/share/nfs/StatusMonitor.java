@@ -127,8 +127,6 @@ final class StatusMonitor {
      * clients.
      */
     static void kill(GroupServers servers, Server server) throws HostException {
-        Optional.ofNullable(servers.programs(server).get(PROGRAM))
-                .flatMap(ProcessHandle::of)
-                .ifPresent(ProcessHandle::destroyForcibly);
+        servers.process(server, PROGRAM).ifPresent(ProcessHandle::destroyForcibly);
     }
 }

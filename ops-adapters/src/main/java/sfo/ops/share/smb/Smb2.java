@@ -1,5 +1,7 @@
 package sfo.ops.share.smb;
 
+import static sfo.ops.share.smb.Smb2File.bytes;
+
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -44,6 +46,7 @@ final class Smb2 implements AutoCloseable {
     private static final int PENDING = 0x103;
     private static final int MORE = 0xC0000016;
     private static final int CAN_PERSIST_HANDLES = 0x10;
+    private static final int READ_ATTRIBUTES = 0x80;
     static final int HEADER = 64;
     private static final int MAX_REPLY = 1 << 20;
 
@@ -92,7 +95,7 @@ final class Smb2 implements AutoCloseable {
 
     private void negotiate() throws IOException {
         // Offer dialects 2.1, 3.0 and 3.0.2, which need no negotiate contexts. Signing is enabled but not required.
-        ByteBuffer negotiate = body(42);
+        ByteBuffer negotiate = bytes(42);
         negotiate.putShort((short) 36).putShort((short) 3).putShort((short) 1);
         negotiate.putInt(8, CAN_PERSIST_HANDLES).position(36);
         negotiate.putShort((short) 0x210).putShort((short) 0x300).putShort((short) 0x302);
@@ -118,17 +121,13 @@ final class Smb2 implements AutoCloseable {
         }
     }
 
-    private static ByteBuffer body(int size) {
-        return ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
-    }
-
     private static ByteBuffer ntlm(int type, int size) {
-        return body(size).put("NTLMSSP\0".getBytes(StandardCharsets.US_ASCII)).putInt(type);
+        return bytes(size).put("NTLMSSP\0".getBytes(StandardCharsets.US_ASCII)).putInt(type);
     }
 
     private static ByteBuffer setup(ByteBuffer token) {
         int fixed = 24;
-        ByteBuffer body = body(fixed + token.capacity());
+        ByteBuffer body = bytes(fixed + token.capacity());
         body.putShort((short) 25).put(3, (byte) 1);
         body.putShort(12, (short) (HEADER + fixed)).putShort(14, (short) token.capacity());
         return body.put(fixed, token, 0, token.capacity());
@@ -137,21 +136,14 @@ final class Smb2 implements AutoCloseable {
     /** Connects to a share. Later requests apply to it. */
     int tree(String host, String share) throws IOException {
         byte[] path = ("\\\\" + host + "\\" + share).getBytes(StandardCharsets.UTF_16LE);
-        ByteBuffer body = body(8 + path.length);
+        ByteBuffer body = bytes(8 + path.length);
         body.putShort((short) 9).putShort(4, (short) (HEADER + 8)).putShort(6, (short) path.length);
         return ask(TREE_CONNECT, body.put(8, path));
     }
 
     /** Opens a file for reading its attributes. It is closed with the connection. */
     int lookUp(String name) throws IOException {
-        byte[] path = name.getBytes(StandardCharsets.UTF_16LE);
-        int fixed = 56;
-        ByteBuffer body = body(fixed + path.length);
-        body.putShort((short) 57);
-        // Level: impersonation. Access: read attributes. Sharing: all. Disposition: open an existing file.
-        body.putInt(4, 2).putInt(24, 0x80).putInt(32, 7).putInt(36, 1);
-        body.putShort(44, (short) (HEADER + fixed)).putShort(46, (short) path.length);
-        return ask(CREATE, body.put(fixed, path));
+        return ask(CREATE, Smb2File.request(name, READ_ATTRIBUTES, Smb2File.EXISTING));
     }
 
     private int ask(short command, ByteBuffer body) throws IOException {

@@ -17,7 +17,7 @@ final class Smb2File {
 
     private static final int ALL_ACCESS = 0x1F01FF;
     private static final int READ = 0x81;
-    private static final int EXISTING = 1;
+    static final int EXISTING = 1;
     private static final int NEW = 2;
     private static final int NEW_OR_EMPTIED = 5;
 
@@ -57,7 +57,8 @@ final class Smb2File {
         open(body.put(context + 16, "TWrp".getBytes(StandardCharsets.US_ASCII)).putLong(context + 24, time));
     }
 
-    private static ByteBuffer request(String name, int access, int disposition) {
+    /** A request to open a file, at the impersonation level and with all sharing allowed. */
+    static ByteBuffer request(String name, int access, int disposition) {
         byte[] path = name.getBytes(StandardCharsets.UTF_16LE);
         ByteBuffer body = body(56, path).putInt(4, 2).putInt(24, access).putInt(32, 7);
         return body.putInt(36, disposition)

@@ -162,12 +162,7 @@ public final class SmbClients {
     }
 
     private boolean hasShares(Server server, List<Long> pids, Call call) throws HostException {
-        for (JsonNode tree : status(server, call, "--shares").path("tcons")) {
-            if (pids.contains(pid(tree))) {
-                return true;
-            }
-        }
-        return false;
+        return status(server, call, "--shares").path("tcons").valueStream().anyMatch(tree -> pids.contains(pid(tree)));
     }
 
     private List<ProcessHandle> processes(Server server, List<Long> pids) throws HostException {

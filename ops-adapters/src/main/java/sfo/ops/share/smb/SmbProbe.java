@@ -30,11 +30,14 @@ public final class SmbProbe {
     /** NT_STATUS_NO_SUCH_USER and NT_STATUS_NO_SUCH_GROUP. */
     private static final Set<Integer> UNKNOWN_ACCOUNT = Set.of(0xC0000064, 0xC0000066);
 
+    private SmbProbe() {}
+
     /**
      * Returns each share's error, or an empty string if it answers. Also looks up a file in each share that admits
      * guests.
      */
-    public Map<String, String> ask(String group, String address, List<Share> shares, Call call) throws HostException {
+    public static Map<String, String> ask(String group, String address, List<Share> shares, Call call)
+            throws HostException {
         return ask(group, address, shares, true, call);
     }
 
@@ -44,7 +47,7 @@ public final class SmbProbe {
     }
 
     /** Checks only that the shares exist, which is half the work of {@link #ask}. */
-    Map<String, String> known(String group, List<Share> shares, Call call) throws HostException {
+    static Map<String, String> known(String group, List<Share> shares, Call call) throws HostException {
         return ask(group, LOOPBACK, shares, false, call);
     }
 

@@ -49,13 +49,11 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     private final Exec exec;
     private final GroupServers servers;
-    private final SmbProbe probe;
     private final SmbClients clients;
 
     public SmbServerAdapter(Exec exec, GroupServers servers) {
         this.exec = exec;
         this.servers = servers;
-        this.probe = new SmbProbe();
         this.clients = new SmbClients(exec, servers);
     }
 
@@ -92,7 +90,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (!isFullyRunning(server, config.text())) {
             return config.facts().with("running", "broken");
         }
-        Map<String, String> said = probe.known(resource.group(), resource.shares(), call);
+        Map<String, String> said = SmbProbe.known(resource.group(), resource.shares(), call);
         String served = said.entrySet().stream()
                 .filter(e -> e.getValue().isEmpty())
                 .map(Map.Entry::getKey)
@@ -157,7 +155,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     /** The shares that the server does not serve yet. A reload takes a moment. */
     private List<String> silent(SmbServer resource, Call call) throws HostException {
-        return probe.known(resource.group(), resource.shares(), call).entrySet().stream()
+        return SmbProbe.known(resource.group(), resource.shares(), call).entrySet().stream()
                 .filter(e -> !e.getValue().isEmpty())
                 .map(e -> e.getKey() + ": " + e.getValue())
                 .toList();

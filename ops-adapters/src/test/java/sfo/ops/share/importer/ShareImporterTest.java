@@ -113,7 +113,8 @@ class ShareImporterTest {
 
     @Test
     void importsTheGeneratedConfiguration() throws Exception {
-        List<Import.Item> items = ShareImporter.read(resource("/sfo/ops/share/ganesha.conf"), new Exec(), call());
+        List<Import.Item> items =
+                ShareImporter.read(List.of(resource("/sfo/ops/share/ganesha.conf")), new Exec(), call());
         assertThat(found(items)).extracting(Import.Found::name).containsExactly("/home", "/limited");
     }
 
@@ -197,7 +198,7 @@ class ShareImporterTest {
 
     @Test
     void reportsAMissingOversizedOrEmptyFile() throws Exception {
-        assertThatThrownBy(() -> ShareImporter.read(folder.resolve("no"), new Exec(), call()))
+        assertThatThrownBy(() -> ShareImporter.read(List.of(folder.resolve("no")), new Exec(), call()))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining("an existing file");
         assertThatThrownBy(() -> read("#".repeat(600_000)))
@@ -251,11 +252,11 @@ class ShareImporterTest {
     }
 
     private List<Import.Item> read(String text) throws Exception {
-        return ShareImporter.read(Files.writeString(folder.resolve("settings"), text), new Exec(), call());
+        return ShareImporter.read(List.of(Files.writeString(folder.resolve("settings"), text)), new Exec(), call());
     }
 
     private static List<Import.Item> old(String name) throws Exception {
-        return ShareImporter.read(resource("old/" + name), new Exec(), call());
+        return ShareImporter.read(List.of(resource("old/" + name)), new Exec(), call());
     }
 
     private static Path resource(String name) throws Exception {

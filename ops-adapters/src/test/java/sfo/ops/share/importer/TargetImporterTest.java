@@ -165,7 +165,7 @@ class TargetImporterTest {
     void aShareImportPointsToTheTargetImport() throws IOException {
         for (String text : List.of(SAVECONFIG, target("backing-store /old/a"))) {
             Path file = Files.writeString(directory.resolve("file"), text);
-            assertThatThrownBy(() -> ShareImporter.read(file, new Exec(), call()))
+            assertThatThrownBy(() -> ShareImporter.read(List.of(file), new Exec(), call()))
                     .isInstanceOf(Invalid.class)
                     .hasMessageContaining("sfo target import");
         }

@@ -14,6 +14,7 @@ import sfo.ops.OnOwnKernel;
 import sfo.ops.Sandbox;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
+import sfo.ops.server.TestServers;
 import sfo.ops.share.ServerHost;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
@@ -50,7 +51,7 @@ class KernelNfsImportTest extends Sandbox {
             new ServerHost(this, "ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send", "nfs-cat", "nfs-cp", "setpriv");
 
     /** Runs below /run, because the path of the D-Bus socket must be short. */
-    private final GroupServers servers = new GroupServers(EXEC, Path.of("/run", host.group));
+    private final GroupServers servers = TestServers.in(EXEC, Path.of("/run", host.group));
 
     @Test
     void clientRulesMatchTheOriginal() throws Exception {

@@ -3,7 +3,7 @@ package sfo.ops.share.nfs;
 import org.junit.jupiter.api.Timeout;
 import sfo.ops.OnOwnKernel;
 import sfo.ops.api.Adapter;
-import sfo.ops.server.GroupServers;
+import sfo.ops.server.TestServers;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /** The NFSv4 lease and grace period of the kernel's server. */
@@ -12,6 +12,6 @@ import sfo.protocol.plan.Resource.NfsServer;
 class KernelNfsLeaseTest extends NfsLeaseContract {
     @Override
     Adapter<NfsServer> adapter() {
-        return new KernelNfsAdapter(EXEC, new GroupServers(EXEC, dir.resolve("run")));
+        return new KernelNfsAdapter(EXEC, TestServers.in(EXEC, dir.resolve("run")));
     }
 }

@@ -18,7 +18,7 @@ import sfo.ops.OnOwnKernel;
 import sfo.ops.Samples;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
-import sfo.ops.server.GroupServers;
+import sfo.ops.server.TestServers;
 import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ServerHost;
 import sfo.protocol.model.Share;
@@ -43,7 +43,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
 
     @Override
     protected Adapter<NfsServer> adapter() {
-        return new KernelNfsAdapter(exec, new GroupServers(exec, dir.resolve("a")));
+        return new KernelNfsAdapter(exec, TestServers.in(exec, dir.resolve("a")));
     }
 
     private NfsServer server(Share... shares) {
@@ -82,7 +82,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
                 new Share("look", Share.Protocol.NFS, "tank", "one", true, false, List.of("10.98.7.0/24"), 3, Map.of());
         NfsServer server = server(nfs("one", 1, "one"), limited, look);
         adapter().apply(server, call());
-        new AnsweringSharesAdapter(exec).apply(new AnsweringShares(host.group, server.shares(), ADDRESS), call());
+        new AnsweringSharesAdapter().apply(new AnsweringShares(host.group, server.shares(), ADDRESS), call());
         host.open();
         assertThat(get("one/hello", 3)).isEqualTo("hello from one");
         assertThat(get("one/hello", 4)).isEqualTo("hello from one");
@@ -117,7 +117,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
                 .toArray(Share[]::new);
         adapter().apply(server(many), call());
         assertThat(host.processes()).hasSize(processes);
-        new AnsweringSharesAdapter(exec).apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
+        new AnsweringSharesAdapter().apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
     }
 
     @Test

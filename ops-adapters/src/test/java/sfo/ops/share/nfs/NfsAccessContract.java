@@ -268,7 +268,7 @@ abstract class NfsAccessContract extends Sandbox {
         }
         // These probes make more connections than there are reserved ports.
         for (int probe = 0; probe < 120; probe++) {
-            assertThat(new NfsProbe().ask(host.group, ADDRESS, List.of(plain), call()))
+            assertThat(NfsProbe.ask(host.group, ADDRESS, List.of(plain), call()))
                     .containsEntry("plain", "");
         }
     }

@@ -11,6 +11,7 @@ import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.Preload;
+import sfo.ops.server.TestServers;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
 
@@ -55,7 +56,7 @@ class NfsAccessOnHostTest extends NfsAccessContract {
                 """);
         List<String> altered =
                 List.of("sh", "-ec", "mount --bind $0 $1; shift; exec \"$@\"", host.volume + "/altered", library);
-        servers = new GroupServers(
+        servers = TestServers.in(
                 new Exec(argv -> argv.contains("unshare")
                         ? Stream.of(List.of("unshare", "--mount"), altered, argv)
                                 .flatMap(List::stream)

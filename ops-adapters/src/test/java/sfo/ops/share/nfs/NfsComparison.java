@@ -77,7 +77,7 @@ final class NfsComparison {
      */
     NfsServer imported(Path file, boolean kernel) throws HostException {
         List<Share> shares = new ArrayList<>();
-        for (Import.Item item : ShareImporter.read(file, EXEC, call())) {
+        for (Import.Item item : ShareImporter.read(List.of(file), EXEC, call())) {
             if (item instanceof Import.Found found) {
                 int id = shares.size() + 1;
                 String path = "old" + found.path().substring(oldPath.length());

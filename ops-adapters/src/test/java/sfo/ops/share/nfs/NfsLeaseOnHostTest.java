@@ -28,7 +28,7 @@ class NfsLeaseOnHostTest extends NfsLeaseContract {
     void probingAnNfs4ExportLeavesNoClientForTheNextServerToWaitFor() throws Exception {
         NfsServer server = server(ServerSettings.LONGEST_LEASE, Map.of("Protocols", "4"));
         serve(server);
-        assertThat(new NfsProbe().ask(host.group, ServerHost.ADDRESS, server.shares(), call()))
+        assertThat(NfsProbe.ask(host.group, ServerHost.ADDRESS, server.shares(), call()))
                 .containsExactly(Map.entry("n", ""));
 
         restart(server);

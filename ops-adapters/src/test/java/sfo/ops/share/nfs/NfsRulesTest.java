@@ -42,8 +42,10 @@ class NfsRulesTest {
 
     @Test
     void ganeshaGetsAddressesInsteadOfNamesAndTheProbeFirst() throws Exception {
-        String config =
-                NfsConf.render(server(share(1, "a", "build(ro,secure) gone fd00::1/128 ?.b(none) @lab")), ADDRESSES);
+        String config = NfsConf.rendered(
+                        server(share(1, "a", "build(ro,secure) gone fd00::1/128 ?.b(none) @lab")), ADDRESSES)
+                .config()
+                .text();
         assertThat(config.replaceAll("\\s+", " "))
                 .contains("Access_Type = None;"
                         + " CLIENT { Clients = 127.0.0.1; Access_Type = RO; }"

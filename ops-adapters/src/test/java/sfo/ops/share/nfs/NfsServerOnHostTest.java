@@ -26,7 +26,7 @@ import sfo.ops.api.AdapterContract;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.server.GroupServers;
+import sfo.ops.server.TestServers;
 import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ServerHost;
 import sfo.protocol.model.Share;
@@ -150,7 +150,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         Exec exec = new Exec(argv -> argv.stream().anyMatch(word -> word.endsWith("nfs-server.sh"))
                 ? Stream.concat(Stream.of(prefix), argv.stream()).toList()
                 : argv);
-        return new NfsServerAdapter(exec, new GroupServers(exec, dir.resolve("a")));
+        return new NfsServerAdapter(exec, TestServers.in(exec, dir.resolve("a")));
     }
 
     @Test
@@ -217,7 +217,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         // open_by_handle_at needs this capability.
         (broken ? adapterBehind("setpriv", "--bounding-set=-dac_read_search") : adapter("a")).apply(server, call());
 
-        assertThat(new NfsProbe().ask(host.group, ADDRESS, server.shares(), call()))
+        assertThat(NfsProbe.ask(host.group, ADDRESS, server.shares(), call()))
                 .containsOnlyKeys("open", "private", "newer")
                 .allSatisfy((share, fault) -> assertThat(fault).as(share).matches(broken ? ".*ERR_PERM.*" : ""));
     }
@@ -227,8 +227,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         sh("chown 4711:4711 vol/two; chmod 700 vol/two");
         NfsServer server = host.nfsServer(Samples.export("managed", 1, "two", Map.of("Manage_Gids", "true")));
         adapter("a").apply(server, call());
-        assertThat(new NfsProbe().ask(host.group, ADDRESS, server.shares(), call()))
-                .containsEntry("managed", "");
+        assertThat(NfsProbe.ask(host.group, ADDRESS, server.shares(), call())).containsEntry("managed", "");
     }
 
     /** Demonstrates the problem that NFS-REMOUNT-NEEDED warns about. */
@@ -314,8 +313,8 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
             commands.add(String.join(" ", argv));
             return argv;
         });
-        new NfsServerAdapter(exec, new GroupServers(exec, dir.resolve("a"))).apply(host.nfsServer(many), call());
-        new AnsweringSharesAdapter(exec).apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
+        new NfsServerAdapter(exec, TestServers.in(exec, dir.resolve("a"))).apply(host.nfsServer(many), call());
+        new AnsweringSharesAdapter().apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
         // The commands start the server, flush its records and query it. The query may be repeated.
         assertThat(commands).as("different commands, however many exports").hasSize(3);
     }

@@ -24,7 +24,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.server.GroupServers;
+import sfo.ops.server.TestServers;
 import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ServerFindings;
 import sfo.ops.share.ServerHost;
@@ -56,7 +56,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
         SmbServer server = host.smbServer(smb("one", 1, "one"), smb("two", 2, "two"));
         SmbServerAdapter adapter = adapter("a");
         adapter.apply(server, call());
-        AnsweringSharesAdapter asking = new AnsweringSharesAdapter(EXEC);
+        AnsweringSharesAdapter asking = new AnsweringSharesAdapter();
         AnsweringShares question = new AnsweringShares(host.group, server.shares(), ADDRESS);
         asking.apply(question, call());
         assertThat(holds(asking, question)).isTrue();
@@ -76,7 +76,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
         SmbServer server = host.smbServer(smb("one", 1, "one"));
         adapter("a").apply(server, call());
         List<Share> more = List.of(smb("one", 1, "one"), smb("ghost", 9, "one"));
-        AnsweringSharesAdapter asking = new AnsweringSharesAdapter(EXEC);
+        AnsweringSharesAdapter asking = new AnsweringSharesAdapter();
         AnsweringShares question = new AnsweringShares(host.group, more, ADDRESS);
         assertThatThrownBy(() -> asking.apply(question, call()))
                 .isInstanceOf(HostException.class)
@@ -225,8 +225,8 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
             commands.incrementAndGet();
             return argv;
         });
-        new SmbServerAdapter(exec, new GroupServers(exec, dir.resolve("a"))).apply(host.smbServer(many), call());
-        new AnsweringSharesAdapter(exec).apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
+        new SmbServerAdapter(exec, TestServers.in(exec, dir.resolve("a"))).apply(host.smbServer(many), call());
+        new AnsweringSharesAdapter().apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
         assertThat(commands).as("commands, however many shares").hasValue(2);
     }
 
