@@ -9,6 +9,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.protocol.control.Views;
+import sfo.protocol.peer.Finding;
 
 /**
  * Simulates liveness probes. No address answers over a cut link. Otherwise a failover address answers while its
@@ -48,12 +49,10 @@ final class EmbeddedProbe implements LifeProbe {
                     Optional.empty(),
                     text + " is a loopback address, which all embedded appliances share");
         }
-        boolean carrier = world.carrier(host.appliance());
         Optional<String> owner = owner(text);
-        boolean storage = owner.isPresent();
         Optional<String> device =
-                forced.isPresent() ? forced : Optional.of(storage ? EmbeddedHost.STORAGE_NIC : EmbeddedHost.FRONT_NIC);
-        if (!carrier) {
+                forced.or(() -> Optional.of(owner.isPresent() ? EmbeddedHost.STORAGE_NIC : EmbeddedHost.FRONT_NIC));
+        if (!world.carrier(host.appliance())) {
             return new Finding(
                     address, device, false, false, false, Optional.empty(), device.get() + " has no carrier");
         }

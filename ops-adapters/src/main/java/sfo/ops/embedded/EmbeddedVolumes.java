@@ -47,99 +47,93 @@ record EmbeddedVolumes(EmbeddedHost host) implements Place {
 
     @Override
     public Optional<SnapshotVolume> snapshots(String group, String volume) {
-        return Optional.of(new Copies(group, volume));
+        return Optional.of(copies(group, volume));
     }
 
     /** Simulates snapshots with full copies. */
-    private final class Copies implements SnapshotVolume {
-        private final String group;
-        private final String volume;
+    private SnapshotVolume copies(String group, String volume) {
+        return new SnapshotVolume() {
+            @Override
+            public List<String> names(Call call) throws HostException {
+                Path folder = root(group, volume).resolve(FOLDER);
+                return host.act(() -> Files.isDirectory(folder) ? Disk.names(folder) : List.of());
+            }
 
-        Copies(String group, String volume) {
-            this.group = group;
-            this.volume = volume;
-        }
-
-        @Override
-        public List<String> names(Call call) throws HostException {
-            Path folder = root(group, volume).resolve(FOLDER);
-            return host.act(() -> Files.isDirectory(folder) ? Disk.names(folder) : List.of());
-        }
-
-        @Override
-        public void take(String name, Call call) throws HostException {
-            host.change(() -> {
-                for (Path side : each(group, volume)) {
-                    Path made = Volumes.inside(side, FOLDER + "/" + name);
-                    if (Files.exists(made)) {
-                        throw new IOException(made + " already exists");
+            @Override
+            public void take(String name, Call call) throws HostException {
+                host.change(() -> {
+                    for (Path side : each(group, volume)) {
+                        Path made = Volumes.inside(side, FOLDER + "/" + name);
+                        if (Files.exists(made)) {
+                            throw new IOException(made + " already exists");
+                        }
+                        Files.createDirectories(made);
+                        // Disk.names omits the agent's own entries, which start with a dot.
+                        for (String each : Disk.names(side)) {
+                            Disk.copyTree(side.resolve(each), made.resolve(each));
+                        }
                     }
-                    Files.createDirectories(made);
-                    // Disk.names omits the agent's own entries, which start with a dot.
-                    for (String each : Disk.names(side)) {
-                        Disk.copyTree(side.resolve(each), made.resolve(each));
+                });
+            }
+
+            @Override
+            public void remove(String name, Call call) throws HostException {
+                host.change(() -> {
+                    for (Path side : each(group, volume)) {
+                        Disk.deleteTree(Volumes.inside(side, FOLDER + "/" + name));
                     }
-                }
-            });
-        }
+                });
+            }
 
-        @Override
-        public void remove(String name, Call call) throws HostException {
-            host.change(() -> {
-                for (Path side : each(group, volume)) {
-                    Disk.deleteTree(Volumes.inside(side, FOLDER + "/" + name));
-                }
-            });
-        }
+            /** Empty, because copying from a simulated snapshot has no advantage. */
+            @Override
+            public Optional<Path> folder(String name) {
+                return Optional.empty();
+            }
 
-        /** Empty, because copying from a simulated snapshot has no advantage. */
-        @Override
-        public Optional<Path> folder(String name) {
-            return Optional.empty();
-        }
+            @Override
+            public void check(Destination to, Call call) throws HostException {
+                throw new HostException("destination " + to.text()
+                        + ": expected a directory for rsync, because embedded volumes cannot send snapshot streams");
+            }
 
-        @Override
-        public void check(Destination to, Call call) throws HostException {
-            throw new HostException("destination " + to.text()
-                    + ": expected a directory for rsync, because embedded volumes cannot send snapshot streams");
-        }
+            @Override
+            public List<String> sent(Destination to, Call call) throws HostException {
+                check(to, call);
+                return List.of();
+            }
 
-        @Override
-        public List<String> sent(Destination to, Call call) throws HostException {
-            check(to, call);
-            return List.of();
-        }
+            @Override
+            public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
+                check(to, call);
+            }
 
-        @Override
-        public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
-            check(to, call);
-        }
+            @Override
+            public void removeSent(String name, Destination to, Call call) throws HostException {
+                check(to, call);
+            }
 
-        @Override
-        public void removeSent(String name, Destination to, Call call) throws HostException {
-            check(to, call);
-        }
+            @Override
+            public String scrub(Call call) throws HostException {
+                Path root = root(group, volume);
+                return host.act(() -> {
+                    long bytes = 0;
+                    List<Path> all;
+                    try (Stream<Path> walk = Files.walk(root)) {
+                        all = walk.filter(Files::isRegularFile).toList();
+                    }
+                    for (Path file : all) {
+                        bytes += Files.readAllBytes(file).length;
+                    }
+                    return bytes + " bytes read, no errors";
+                });
+            }
 
-        @Override
-        public String scrub(Call call) throws HostException {
-            Path root = root(group, volume);
-            return host.act(() -> {
-                long bytes = 0;
-                List<Path> all;
-                try (Stream<Path> walk = Files.walk(root)) {
-                    all = walk.filter(Files::isRegularFile).toList();
-                }
-                for (Path file : all) {
-                    bytes += Files.readAllBytes(file).length;
-                }
-                return bytes + " bytes read, no errors";
-            });
-        }
-
-        @Override
-        public void endScrub(Call call) {
-            // A simulated scrub ends at once.
-        }
+            @Override
+            public void endScrub(Call call) {
+                // A simulated scrub ends at once.
+            }
+        };
     }
 
     @Override

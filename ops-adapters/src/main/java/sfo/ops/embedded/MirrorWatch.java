@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -33,12 +32,16 @@ final class MirrorWatch implements AutoCloseable {
     private final Volumes volumes;
     private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
     private final Map<VolumeId, Seen> seen = new HashMap<>();
-    private Optional<ScheduledExecutorService> timer = Optional.empty();
-    private boolean closed;
+    private final ScheduledExecutorService timer;
+    private boolean started;
 
     MirrorWatch(EmbeddedHost host, Volumes volumes) {
         this.host = host;
         this.volumes = volumes;
+        this.timer = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform()
+                .daemon()
+                .name("embedded-mirrors-" + host.appliance())
+                .factory());
     }
 
     void add(BiConsumer<String, String> listener) {
@@ -48,18 +51,14 @@ final class MirrorWatch implements AutoCloseable {
 
     /** Starts polling even without a listener, to complete a resync that this or a previous agent began. */
     synchronized void resume() {
-        if (timer.isPresent() || closed) {
+        if (started || timer.isShutdown()) {
             return;
         }
-        ScheduledExecutorService every = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform()
-                .daemon()
-                .name("embedded-mirrors-" + host.appliance())
-                .factory());
-        timer = Optional.of(every);
-        var _ = every.scheduleWithFixedDelay(
+        started = true;
+        var _ = timer.scheduleWithFixedDelay(
                 () -> {
                     if (!host.hasPower()) {
-                        every.shutdown();
+                        timer.shutdown();
                         return;
                     }
                     pollAll();
@@ -72,21 +71,16 @@ final class MirrorWatch implements AutoCloseable {
     /** Stops polling. This object writes nothing after the method returns. */
     @Override
     public void close() {
-        Optional<ScheduledExecutorService> running;
         synchronized (this) {
-            closed = true;
-            running = timer;
+            timer.shutdown();
         }
-        running.ifPresent(every -> {
-            every.shutdown();
-            try {
-                if (!every.awaitTermination(10, TimeUnit.SECONDS)) {
-                    LOG.warn("timed out stopping the mirror monitor of {}", host.appliance());
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+        try {
+            if (!timer.awaitTermination(10, TimeUnit.SECONDS)) {
+                LOG.warn("timed out stopping the mirror monitor of {}", host.appliance());
             }
-        });
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private void pollAll() {

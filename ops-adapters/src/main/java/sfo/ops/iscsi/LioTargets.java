@@ -412,12 +412,10 @@ final class LioTargets {
     }
 
     private static void write(Path file, String value) throws HostException {
-        try {
-            Files.writeString(file, value, StandardOpenOption.WRITE);
-        } catch (IOException e) {
-            // Do not quote the value, which may be a secret.
-            throw new HostException("the kernel iSCSI server rejected a write to " + file + ": " + e, e);
-        }
+        // Do not quote the value, which may be a secret.
+        Io.TYPED.run(
+                "the kernel iSCSI server rejected a write to " + file,
+                () -> Files.writeString(file, value, StandardOpenOption.WRITE));
     }
 
     private static Path folder(Path folder) throws HostException {
