@@ -16,15 +16,7 @@ import sfo.protocol.peer.Finding;
  * interface is open, a NIC's address answers while its appliance has power, and a ping target always answers. Loopback
  * addresses prove nothing, because all appliances share them.
  */
-final class EmbeddedProbe implements LifeProbe {
-    private final EmbeddedHost host;
-    private final List<String> witnesses;
-
-    EmbeddedProbe(EmbeddedHost host, List<String> witnesses) {
-        this.host = host;
-        this.witnesses = List.copyOf(witnesses);
-    }
-
+record EmbeddedProbe(EmbeddedHost host, List<String> witnesses) implements LifeProbe {
     @Override
     public List<Finding> probe(List<InetAddress> addresses, Optional<String> device, Call call) throws HostException {
         return host.act(() -> {

@@ -27,8 +27,10 @@ import sfo.protocol.plan.Resource;
  *
  * <p>The embedded mirror adds these names, which all count as {@code apply}: {@code open-target}, {@code connect},
  * {@code mirror-copy}, {@code disconnect}, {@code target-begins}, {@code target-synced} and {@code close-target}.
+ *
+ * @param death the action to run when a test injects the {@code die} fault
  */
-public final class Faults {
+public record Faults(Path folder, Runnable death) {
     public static final String APPLY = "apply";
     private static final String REVERT = "revert";
 
@@ -39,15 +41,6 @@ public final class Faults {
     @FunctionalInterface
     public interface Act<T> {
         T run() throws HostException;
-    }
-
-    private final Path folder;
-    private final Runnable death;
-
-    /** @param death the action to run when a test injects the {@code die} fault */
-    public Faults(Path folder, Runnable death) {
-        this.folder = folder;
-        this.death = death;
     }
 
     /** The faults in the directory that {@code sfo.faults} names; empty if it is unset. */

@@ -22,15 +22,11 @@ import sfo.protocol.plan.Resource.AnsweringTargets;
  * the interface is still down. There is no retry, because a configured server already has all its targets.
  *
  * <p>Facts: {@code silent}, the targets and LUNs that did not answer.
+ *
+ * @param mountPoints the mount point for a group and volume, below which the CHAP secrets are stored
  */
-public final class AnsweringTargetsAdapter implements Adapter<AnsweringTargets> {
-    private final BiFunction<String, String, Path> mountPoints;
-
-    /** @param mountPoints the mount point for a group and volume, below which the CHAP secrets are stored */
-    public AnsweringTargetsAdapter(BiFunction<String, String, Path> mountPoints) {
-        this.mountPoints = mountPoints;
-    }
-
+public record AnsweringTargetsAdapter(BiFunction<String, String, Path> mountPoints)
+        implements Adapter<AnsweringTargets> {
     @Override
     public Class<AnsweringTargets> kind() {
         return AnsweringTargets.class;

@@ -31,7 +31,7 @@ import sfo.protocol.plan.Resource.IscsiServer;
  * that keep their access are not affected. All state is read from the server. Facts: {@code running} (yes or broken),
  * {@code targets} as tgtd reports them, with the sizes of their files.
  */
-public final class IscsiServerAdapter implements Adapter<IscsiServer> {
+public record IscsiServerAdapter(GroupServers servers) implements Adapter<IscsiServer> {
     static final int PORT = 3260;
     /** I/O threads per LUN. The default of 16 would mean 1,600 threads for 100 LUNs. */
     private static final String THREADS = "8";
@@ -40,12 +40,6 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
 
     /** A fact, and a file in the server's directory. */
     private static final String UNMODIFIED = "unmodified";
-
-    private final GroupServers servers;
-
-    public IscsiServerAdapter(GroupServers servers) {
-        this.servers = servers;
-    }
 
     @Override
     public Class<IscsiServer> kind() {

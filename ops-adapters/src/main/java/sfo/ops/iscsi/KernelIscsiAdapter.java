@@ -24,13 +24,7 @@ import sfo.protocol.plan.Resource.IscsiServer;
  * initiators log in again; LUNs and initiators are added and removed online. Facts: {@code running} (yes, or broken if a target is unreachable),
  * {@code targets} as the kernel reports them.
  */
-public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
-    private final LioModules modules;
-
-    public KernelIscsiAdapter(LioModules modules) {
-        this.modules = modules;
-    }
-
+public record KernelIscsiAdapter(LioModules modules) implements Adapter<IscsiServer> {
     /** The group's targets whose IQNs are already in use in the kernel, each with a remedy. */
     public List<Lack> taken(String group, List<IscsiTarget> targets, Call call) throws HostException {
         List<String> names = targets.stream().map(IscsiTarget::iqn).toList();

@@ -15,15 +15,9 @@ import sfo.ops.exec.Tools;
 /**
  * Runs the commands that the kernel's iSCSI server needs: loading its modules once per boot, and preparing new LUNs.
  */
-public final class LioModules {
+public record LioModules(Exec exec) {
     private static final String ISCSI = "iscsi_target_mod";
     private static final String FILES = "target_core_file";
-
-    private final Exec exec;
-
-    public LioModules(Exec exec) {
-        this.exec = exec;
-    }
 
     /** Sets the synchronous-write attribute on the files. Returns the error if the file system does not support it. */
     Optional<String> makeSynchronous(List<Path> files, Call call) throws HostException {

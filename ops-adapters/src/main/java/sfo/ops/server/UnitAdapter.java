@@ -26,29 +26,17 @@ import sfo.protocol.plan.Resource.SystemdUnit;
  *
  * <p>Facts: {@code running} is yes, broken, held (the start waits for a restore) or due (the restore has ended and the
  * unit can start).
+ *
+ * @param runtimeUnits systemd's directory for units that last until the next boot; it exists only while systemd runs
  */
-public final class UnitAdapter implements Adapter<SystemdUnit> {
+public record UnitAdapter(Exec exec, String appliance, List<String> allowed, Path runtimeUnits, Restores restores)
+        implements Adapter<SystemdUnit> {
     private static final Set<String> STOPPED = Set.of("inactive", "failed");
-
-    private final Exec exec;
-    private final String appliance;
-    private final List<String> allowed;
-    private final Path runtimeUnits;
-    private final Restores restores;
 
     @FunctionalInterface
     public interface Restores {
         /** Why the unit must not start now. */
         Optional<Reason> holdingBack(String group, String unit) throws HostException;
-    }
-
-    /** @param runtimeUnits systemd's directory for units that last until the next boot; it exists only while systemd runs */
-    public UnitAdapter(Exec exec, String appliance, List<String> allowed, Path runtimeUnits, Restores restores) {
-        this.restores = restores;
-        this.exec = exec;
-        this.appliance = appliance;
-        this.allowed = allowed;
-        this.runtimeUnits = runtimeUnits;
     }
 
     @Override

@@ -12,14 +12,8 @@ import sfo.ops.exec.Exec;
 /**
  * Looks up Unix users and groups in the host's name services (files or a directory service), as the file servers do.
  */
-public final class Accounts {
+public record Accounts(Exec exec) {
     private static final Map<String, String> DATABASES = Map.of("user", "passwd", "group", "group");
-
-    private final Exec exec;
-
-    public Accounts(Exec exec) {
-        this.exec = exec;
-    }
 
     /** See {@link sfo.ops.api.Host#accounts}; one process for all users, and one for all groups. */
     public Map<String, Long> numbers(Set<String> names, Call call) throws HostException {

@@ -29,14 +29,8 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 
 /** Reports how a move or a failover would affect the clients of a group's running SMB and NFS servers. */
-public final class ServerFindings {
+public record ServerFindings(GroupServers servers) {
     private static final Duration RELOAD = Duration.ofSeconds(10);
-
-    private final GroupServers servers;
-
-    public ServerFindings(GroupServers servers) {
-        this.servers = servers;
-    }
 
     /** @param mounts the mount points of the group's volumes */
     public List<Reason> of(GroupDefinition group, Map<String, String> mounts) throws HostException {

@@ -22,18 +22,8 @@ import sfo.protocol.model.ShellWord;
 import sfo.protocol.model.SmbModules;
 
 /** Checks and sets the permissions of the directories of a group that is served here. */
-public final class SharePermissions {
+public record SharePermissions(String group, Function<String, Path> mountPoints, Accounts accounts) {
     private static final int OTHERS_ENTER = 01;
-
-    private final String group;
-    private final Function<String, Path> mountPoints;
-    private final Accounts accounts;
-
-    public SharePermissions(String group, Function<String, Path> mountPoints, Accounts accounts) {
-        this.group = group;
-        this.mountPoints = mountPoints;
-        this.accounts = accounts;
-    }
 
     /** Throws if the permissions could not be set, or the share's users could then not reach the directory. */
     public void requireSettable(Permissions.Directory directory) throws HostException {

@@ -20,8 +20,10 @@ import sfo.ops.api.HostException;
  *
  * <p>The host's own shares of other storage are no conflict, because the group's servers run in a separate namespace.
  * This class only reads files.
+ *
+ * @param root the root directory to inspect; {@code /} except in tests
  */
-public final class StartedAtBoot {
+public record StartedAtBoot(Path root) {
     /** A service's systemd units or init scripts, and its configuration files. */
     private record Service(List<String> units, List<String> settings) {}
 
@@ -38,13 +40,6 @@ public final class StartedAtBoot {
             "var/lib/zfs/zpool.cache", new Service(List.of("zfs-fuse"), List.of()));
 
     private static final Service SCAN = new Service(List.of("zfs-import-scan"), List.of());
-
-    private final Path root;
-
-    /** @param root the root directory to inspect; {@code /} except in tests */
-    public StartedAtBoot(Path root) {
-        this.root = root;
-    }
 
     /**
      * Returns each conflict as {@code file:line: text}. A service's conflict also has a suffix such as

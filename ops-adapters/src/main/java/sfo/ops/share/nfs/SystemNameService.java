@@ -23,18 +23,12 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
 /** Uses the C library's name service switch: /etc/hosts, DNS, /etc/netgroup, NIS or LDAP. */
-public final class SystemNameService implements NameService {
+public record SystemNameService(Exec exec) implements NameService {
     private static final int THREADS = 16;
     private static final int NOT_FOUND = 2;
     private static final Pattern MEMBER = Pattern.compile("\\(\\s*(\\w[\\w.:-]*)\\s*,");
     /** The messages of getaddrinfo for an authoritative denial. Java does not expose the error number. */
     private static final Pattern NO_SUCH_HOST = Pattern.compile("not known|No address associated");
-
-    private final Exec exec;
-
-    public SystemNameService(Exec exec) {
-        this.exec = exec;
-    }
 
     @Override
     public Map<String, List<Host>> lookUp(

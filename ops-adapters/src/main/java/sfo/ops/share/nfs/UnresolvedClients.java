@@ -14,14 +14,8 @@ import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.Share;
 
 /** Finds the host names and netgroups in NFS rules that have no address on this appliance. */
-public final class UnresolvedClients {
+public record UnresolvedClients(NameService names) {
     private static final Duration LIMIT = Duration.ofSeconds(5);
-
-    private final NameService names;
-
-    public UnresolvedClients(NameService names) {
-        this.names = names;
-    }
 
     public static UnresolvedClients onThisHost() {
         return new UnresolvedClients(new SystemNameService(new Exec()));

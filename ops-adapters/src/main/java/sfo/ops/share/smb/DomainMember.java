@@ -27,7 +27,7 @@ import sfo.protocol.plan.Resource.SmbServer;
  * Makes a group's Samba server a member of an Active Directory domain. The server has its own winbindd and name
  * servers, so the appliance need not be a domain member and may belong to another domain.
  */
-public final class DomainMember {
+public record DomainMember(Exec exec, GroupServers servers) {
     /** The smb.conf key from which domain-member.sh reads the name servers. */
     private static final String NAME_SERVERS = "sfo:name servers";
     /**
@@ -36,14 +36,6 @@ public final class DomainMember {
      */
     private static final String SECURITY_GROUP =
             "(|(groupType=-2147483646)(groupType=-2147483644)(groupType=-2147483640))";
-
-    private final Exec exec;
-    private final GroupServers servers;
-
-    public DomainMember(Exec exec, GroupServers servers) {
-        this.exec = exec;
-        this.servers = servers;
-    }
 
     public static List<Lack> lacks() {
         List<Lack> lacks = Tools.lacks(Map.of("winbindd", "winbind", "net", "samba-common-bin"));

@@ -31,7 +31,7 @@ import sfo.protocol.json.Json;
  * Lists and disconnects the clients of a group's Samba server. The preloaded {@code drain-clients.c} decides when to
  * close each connection.
  */
-public final class SmbClients {
+public record SmbClients(Exec exec, GroupServers servers) {
     private static final Logger LOG = LoggerFactory.getLogger(SmbClients.class);
     /** The time limit of a drain. It is a little longer than the limit in {@code drain-clients.c}. */
     private static final Duration DRAIN = Duration.ofMillis(2300);
@@ -52,14 +52,6 @@ public final class SmbClients {
                             .matcher(config)
                             .find();
         }
-    }
-
-    private final Exec exec;
-    private final GroupServers servers;
-
-    public SmbClients(Exec exec, GroupServers servers) {
-        this.exec = exec;
-        this.servers = servers;
     }
 
     /**
