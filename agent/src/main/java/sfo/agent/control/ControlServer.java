@@ -106,11 +106,7 @@ public final class ControlServer implements AutoCloseable {
         this.self = Files.getOwner(path, LinkOption.NOFOLLOW_LINKS);
         this.selfUid = (Integer) Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS);
         this.root = path.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("0");
-        this.mover = daemon(this::move, "sfo-control");
-    }
-
-    private static Thread daemon(Runnable work, String name) {
-        return Thread.ofPlatform().daemon().name(name).unstarted(work);
+        this.mover = Thread.ofPlatform().daemon().name("sfo-control").unstarted(this::move);
     }
 
     /** Binds under a temporary name and renames, so that the path is never missing and never has the wrong mode. */

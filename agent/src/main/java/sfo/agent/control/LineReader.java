@@ -1,8 +1,8 @@
 package sfo.agent.control;
 
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Optional;
 
 /** Splits incoming bytes into lines of bounded length. Buffers at most one line. */
@@ -17,8 +17,7 @@ final class LineReader {
     }
 
     private final int most;
-    private byte[] line = new byte[256];
-    private int length;
+    private final ByteArrayOutputStream line = new ByteArrayOutputStream();
 
     LineReader(int most) {
         this.most = most;
@@ -29,17 +28,14 @@ final class LineReader {
         while (bytes.hasRemaining()) {
             byte b = bytes.get();
             if (b == '\n') {
-                String text = new String(line, 0, length, StandardCharsets.UTF_8);
-                length = 0;
+                String text = line.toString(StandardCharsets.UTF_8);
+                line.reset();
                 return Optional.of(text);
             }
-            if (length == most) {
+            if (line.size() == most) {
                 throw new TooLong(most);
             }
-            if (length == line.length) {
-                line = Arrays.copyOf(line, Math.min(most, 2 * length));
-            }
-            line[length++] = b;
+            line.write(b);
         }
         return Optional.empty();
     }

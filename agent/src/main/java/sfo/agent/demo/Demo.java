@@ -15,7 +15,6 @@ import picocli.CommandLine.Option;
 import sfo.agent.lab.EmbeddedLab;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
-import sfo.agent.lab.WebLab;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.json.Json;
 
@@ -129,8 +128,8 @@ public final class Demo implements Callable<Integer> {
         }
     }
 
-    private WebLab open(boolean namespaces) throws IOException {
-        WebLab lab = namespaces ? NamespaceLab.make(keep) : EmbeddedLab.make(keep);
+    private Lab open(boolean namespaces) throws IOException {
+        Lab lab = namespaces ? NamespaceLab.make(keep) : EmbeddedLab.make(keep);
         lab.closeAtExit();
         say("working directory: " + lab.folder() + (keep ? " (kept after the demo)" : ""));
         return lab;
@@ -139,7 +138,7 @@ public final class Demo implements Callable<Integer> {
     private int interact(boolean namespaces) throws IOException {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         WebDemo.Result result;
-        try (WebLab lab = open(namespaces)) {
+        try (Lab lab = open(namespaces)) {
             result = WebDemo.run(lab, String.valueOf(mode), this::say, in, out);
         }
         if (json) {

@@ -14,7 +14,6 @@ import java.util.function.Consumer;
 import sfo.agent.control.client.ControlSocket;
 import sfo.agent.lab.Forwarder;
 import sfo.agent.lab.Lab;
-import sfo.agent.lab.WebLab;
 import sfo.agent.lab.Workload;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
@@ -46,13 +45,13 @@ final class WebDemo {
             @JsonProperty("acknowledged_writes") long acknowledgedWrites,
             @JsonProperty("lost_writes") long lostWrites) {}
 
-    private final WebLab lab;
+    private final Lab lab;
     private final PrintStream out;
     private final DemoPair pair;
     private final Workload client;
     private final String dashboards;
 
-    private WebDemo(WebLab lab, PrintStream out, Workload client, String dashboards) {
+    private WebDemo(Lab lab, PrintStream out, Workload client, String dashboards) {
         this.lab = lab;
         this.out = out;
         this.pair = new DemoPair(lab, out::println);
@@ -61,7 +60,7 @@ final class WebDemo {
     }
 
     /** @param say receives the steps of the setup */
-    static Result run(WebLab lab, String mode, Consumer<String> say, BufferedReader in, PrintStream out)
+    static Result run(Lab lab, String mode, Consumer<String> say, BufferedReader in, PrintStream out)
             throws IOException {
         lab.enableHttp();
         new DemoScript(lab, mode, say).setUp();
@@ -83,7 +82,7 @@ final class WebDemo {
     }
 
     /** Returns the lines that show the tokens. */
-    private static String enableActions(WebLab lab) throws IOException {
+    private static String enableActions(Lab lab) throws IOException {
         Exec.Output output = ControlSocket.ask(
                 lab.socket("a"),
                 LIMIT,

@@ -41,13 +41,8 @@ public record AgentFiles(String appliance, Path home, Path run) {
     }
 
     /**
+     * @param witness the name of the witness appliance; empty if there is none
      * @param world the directory of the embedded adapters; empty for the real ones */
-    public void write(At self, String peer, At other, Path keys, Optional<Path> world) throws IOException {
-        write(self, Map.of(peer, other), "", keys, world);
-    }
-
-    /**
-     * @param witness the name of the witness appliance; empty if there is none */
     public void write(At self, Map<String, At> peers, String witness, Path keys, Optional<Path> world)
             throws IOException {
         Files.createDirectories(temporary());

@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import sfo.agent.tls.Keys;
 import sfo.ops.api.Call;
-import sfo.ops.api.HostException;
 import sfo.ops.embedded.World;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Cidr;
@@ -23,7 +22,7 @@ import sfo.protocol.model.Share;
  * A lab on the embedded adapters. Each appliance is a directory of one simulated world, and each agent is a separate
  * process. Needs no privileges.
  */
-public final class EmbeddedLab implements WebLab {
+public final class EmbeddedLab implements Lab {
     private final LabDirectory folder;
     private final Programs programs;
     private final World world;
@@ -47,8 +46,8 @@ public final class EmbeddedLab implements WebLab {
             AgentFiles.At a = lab.ports.endpoint(0, "10.78.0.11");
             AgentFiles.At b = lab.ports.endpoint(1, "10.78.0.12");
             Optional<Path> world = Optional.of(lab.world.root());
-            lab.files("a").write(a, "b", b, folder.resolve("keys"), world);
-            lab.files("b").write(b, "a", a, folder.resolve("keys"), world);
+            lab.files("a").write(a, Map.of("b", b), "", folder.resolve("keys"), world);
+            lab.files("b").write(b, Map.of("a", a), "", folder.resolve("keys"), world);
             return lab;
         } catch (IOException | RuntimeException e) {
             folder.close();
@@ -77,7 +76,8 @@ public final class EmbeddedLab implements WebLab {
         return new EmbeddedWriter(world, "NFS, file open since before", Share.Protocol.NFS, "n", "records-n", pace);
     }
 
-    private AgentFiles files(String appliance) {
+    @Override
+    public AgentFiles files(String appliance) {
         if (!APPLIANCES.contains(appliance)) {
             throw new IllegalArgumentException("appliance \"" + appliance + "\": expected one of " + APPLIANCES);
         }
@@ -88,11 +88,6 @@ public final class EmbeddedLab implements WebLab {
     @Override
     public Path folder() {
         return folder.path();
-    }
-
-    @Override
-    public String nic() {
-        return "eth0";
     }
 
     @Override
@@ -144,12 +139,8 @@ public final class EmbeddedLab implements WebLab {
 
     @Override
     public Exec.Output sfo(String appliance, Duration limit, List<String> words) throws IOException {
-        try {
-            return new Exec()
-                    .run(Call.within(limit), programs.client(files(appliance).socket(), words), "");
-        } catch (HostException e) {
-            throw new IOException(e.getMessage(), e);
-        }
+        return Programs.onHost(() -> new Exec()
+                .run(Call.within(limit), programs.client(files(appliance).socket(), words), ""));
     }
 
     @Override
@@ -168,11 +159,6 @@ public final class EmbeddedLab implements WebLab {
     @Override
     public NavigableMap<String, NavigableSet<String>> dump(String appliance) throws IOException {
         return HostDump.ofFolder(world.appliance(appliance));
-    }
-
-    @Override
-    public Path log(String appliance) {
-        return files(appliance).log();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package sfo.agent.lab;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,10 +36,6 @@ public final class IoLog {
         return Optional.ofNullable(errors.lastEntry()).map(Map.Entry::getValue);
     }
 
-    public synchronized List<String> errorsAfter(long nanos) {
-        return List.copyOf(errors.tailMap(nanos).values());
-    }
-
     /** The errors since {@code nanos}, by their time. */
     public synchronized NavigableMap<Long, String> timedErrorsAfter(long nanos) {
         return new TreeMap<>(errors.tailMap(nanos, true));
@@ -47,11 +44,6 @@ public final class IoLog {
     /** The end of every successful I/O. */
     public synchronized NavigableSet<Long> successes() {
         return new TreeSet<>(good);
-    }
-
-    /** The end of the latest successful I/O. */
-    public synchronized OptionalLong last() {
-        return good.isEmpty() ? OptionalLong.empty() : OptionalLong.of(good.get(good.size() - 1));
     }
 
     /** The end of the first successful I/O after {@code nanos}; empty if there was none yet. */
@@ -73,6 +65,19 @@ public final class IoLog {
             wait(Math.max(1, left / 1_000_000));
         }
         return true;
+    }
+
+    /** Waits for the first successful I/O of a client that was started at {@code nanos}. */
+    void awaitStart(String client, long nanos) throws IOException {
+        try {
+            if (!awaitAfter(nanos, Duration.ofSeconds(30))) {
+                throw new IOException(
+                        client + ": no successful I/O in 30 s: " + lastError().orElse("no response"));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while " + client + " was starting", e);
+        }
     }
 
     /** The longest interval between two consecutive successful I/Os that ended after {@code from}. */

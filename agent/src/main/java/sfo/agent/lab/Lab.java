@@ -1,6 +1,7 @@
 package sfo.agent.lab;
 
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -28,18 +29,15 @@ public interface Lab extends AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "lab-close"));
     }
 
-    /** The NIC of each appliance that a group may use. */
-    String nic();
-
     /** The commands that create the group on {@code a}, with a mirrored volume shared over NFS and SMB. */
     default List<List<String>> served() {
         return Stream.of(
-                        "group create %1$s --member a --member b --home a --nic a=%2$s --nic b=%2$s --address %3$s/24"
+                        "group create %1$s --member a --member b --home a --nic a=eth0 --nic b=eth0 --address %2$s/24"
                                 + " --gateway 10.77.0.254 -y",
                         "cdp create %1$s/tank --size 256M",
                         "share create %1$s n --nfs --volume tank --path data --client 10.77.0.0/24",
                         "share create %1$s s --smb --guest --volume tank --path data --client 10.77.0.0/24")
-                .map(line -> List.of(line.formatted(GROUP, nic(), ADDRESS).split(" ")))
+                .map(line -> List.of(line.formatted(GROUP, ADDRESS).split(" ")))
                 .toList();
     }
 
@@ -67,8 +65,29 @@ public interface Lab extends AutoCloseable {
      */
     NavigableMap<String, NavigableSet<String>> dump(String appliance) throws IOException;
 
+    AgentFiles files(String appliance);
+
     /** Where an appliance's agent writes its log. */
-    Path log(String appliance);
+    default Path log(String appliance) {
+        return files(appliance).log();
+    }
+
+    /** Makes each agent serve HTTP on a loopback address. Call it before the appliances are powered on. */
+    void enableHttp() throws IOException;
+
+    /**
+     * Connects to the HTTP port of an appliance's agent. Thread-safe.
+     *
+     * @throws IOException if the appliance has no power or its agent does not listen yet
+     */
+    Socket connectHttp(String appliance) throws IOException;
+
+    /**
+     * An NFS client, not yet started, that keeps one file open.
+     *
+     * @param pace the interval between two writes
+     */
+    Workload writer(Duration pace) throws IOException;
 
     /** Idempotent. Reports on standard error what it could not remove. */
     @Override

@@ -24,10 +24,10 @@ import sfo.ops.network.Namespace;
 import sfo.protocol.model.Cidr;
 
 /** A lab on the real adapters, with appliances in namespaces. Requires root. A switch has two bridges: front (10.77.0.0/24) and storage (10.78.0.0/24). The bridges' own addresses, .254, are the ping targets. The appliances are .11, .12 and so on in both networks, and the client is .50. An appliance named w runs an agent that only votes. */
-public final class NamespaceLab implements WebLab {
+public final class NamespaceLab implements Lab {
     public static final String WITNESS = "w";
 
-    private static final String LOOPBACK = "127.0.0.1";
+    private static final int HTTP_PORT = 7802;
 
     /** Directories that daemons write to. Each appliance gets its own private version of them. */
     private static final List<String> OWN = List.of(
@@ -115,6 +115,7 @@ public final class NamespaceLab implements WebLab {
         return new AgentFiles.At("10.77.0." + number, 7800, 7801, "10.78.0." + number);
     }
 
+    @Override
     public AgentFiles files(String appliance) {
         if (!all.contains(appliance)) {
             throw new IllegalArgumentException("appliance \"" + appliance + "\": expected one of " + all);
@@ -168,11 +169,6 @@ public final class NamespaceLab implements WebLab {
     @Override
     public Path folder() {
         return folder.path();
-    }
-
-    @Override
-    public String nic() {
-        return "eth0";
     }
 
     @Override
@@ -281,7 +277,7 @@ public final class NamespaceLab implements WebLab {
     @Override
     public void enableHttp() throws IOException {
         for (String appliance : all) {
-            files(appliance).enableHttp(LOOPBACK, HTTP_PORT);
+            files(appliance).enableHttp(LoopbackPorts.HOST, HTTP_PORT);
             // Users that are added on the dashboard must not become accounts of this machine.
             Exec.Output copied = network.run(
                     Duration.ofMinutes(1),
@@ -300,12 +296,9 @@ public final class NamespaceLab implements WebLab {
 
     @Override
     public Socket connectHttp(String appliance) throws IOException {
-        InetAddress host = Cidr.literal("host", LOOPBACK);
-        try {
-            return networkOf(appliance).call(() -> new Socket(host, HTTP_PORT), Call.within(Duration.ofSeconds(5)));
-        } catch (HostException e) {
-            throw new IOException(e.getMessage(), e);
-        }
+        InetAddress host = Cidr.literal("host", LoopbackPorts.HOST);
+        return Programs.onHost(
+                () -> networkOf(appliance).call(() -> new Socket(host, HTTP_PORT), Call.within(Duration.ofSeconds(5))));
     }
 
     private synchronized Namespace networkOf(String appliance) throws IOException {
@@ -341,11 +334,6 @@ public final class NamespaceLab implements WebLab {
     @Override
     public NavigableMap<String, NavigableSet<String>> dump(String appliance) throws IOException {
         return HostDump.of(sandbox(appliance), files(appliance).home());
-    }
-
-    @Override
-    public Path log(String appliance) {
-        return files(appliance).log();
     }
 
     @Override

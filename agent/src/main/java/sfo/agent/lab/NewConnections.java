@@ -128,15 +128,7 @@ final class NewConnections implements Workload {
                 0,
                 PACE_MILLIS,
                 TimeUnit.MILLISECONDS);
-        try {
-            if (!log.awaitAfter(begin, Duration.ofSeconds(30))) {
-                throw new IOException(
-                        name + ": no successful I/O in 30 s: " + log.lastError().orElse("no response"));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while " + name + " was starting", e);
-        }
+        log.awaitStart(name, begin);
     }
 
     private void awaitServer() {

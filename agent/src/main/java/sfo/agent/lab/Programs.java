@@ -9,6 +9,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 
 /** Runs the product's own programs with the same JVM and class path as this process. */
 public final class Programs {
@@ -75,6 +78,10 @@ public final class Programs {
                 .collect(Collectors.joining(java.io.File.pathSeparator));
     }
 
+    private static Stream<String> classPathEntries() {
+        return Arrays.stream(classPath().split(java.io.File.pathSeparator, -1));
+    }
+
     private static String version(Path jar) {
         String name = jar.getFileName().toString();
         return name.substring("agent-".length(), name.length() - ".jar".length());
@@ -84,8 +91,7 @@ public final class Programs {
     boolean needs(Path below) {
         return options.startsWith(below)
                 || Path.of(System.getProperty("java.home")).startsWith(below)
-                || Arrays.stream(classPath().split(java.io.File.pathSeparator, -1))
-                        .anyMatch(entry -> Path.of(entry).startsWith(below));
+                || classPathEntries().anyMatch(entry -> Path.of(entry).startsWith(below));
     }
 
     private List<String> java(List<String> more, String main, List<String> words) {
@@ -123,7 +129,7 @@ public final class Programs {
     /** The JVM flags that use a class archive, if {@code sfo-archive} has created it beside the agent's classes.
      * @param name {@code sfo.jsa} for the agent, {@code client.jsa} for the client */
     public static List<String> archive(String name) {
-        return Arrays.stream(classPath().split(java.io.File.pathSeparator, -1))
+        return classPathEntries()
                 .map(entry -> Path.of(entry).resolveSibling(name))
                 .filter(Files::exists)
                 .findFirst()
@@ -144,7 +150,7 @@ public final class Programs {
         List<String> own = new ArrayList<>(
                 List.of("-Xint", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages", "-Xmx32m"));
         own.addAll(archive("client.jsa"));
-        Arrays.stream(classPath().split(java.io.File.pathSeparator, -1))
+        classPathEntries()
                 .filter(entry -> Path.of(entry).getFileName().toString().startsWith("protocol-"))
                 .findFirst()
                 .ifPresent(jar -> own.addAll(List.of("-cp", jar)));
@@ -160,5 +166,14 @@ public final class Programs {
         builder.environment().put("MALLOC_ARENA_MAX", "2");
         builder.environment().putAll(environment);
         return builder.start();
+    }
+
+    /** Makes a call to the host, and reports its failure as the labs report theirs. */
+    static <T> T onHost(Io.Query<T> call) throws IOException {
+        try {
+            return call.get();
+        } catch (HostException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 }

@@ -61,15 +61,7 @@ public abstract class RecordWriter implements Workload {
         open();
         long begin = System.nanoTime();
         thread.start();
-        try {
-            if (!log.awaitAfter(begin, Duration.ofSeconds(30))) {
-                throw new IOException(
-                        name + ": no successful I/O in 30 s: " + log.lastError().orElse("no response"));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while " + name + " was starting", e);
-        }
+        log.awaitStart(name, begin);
     }
 
     private void work() {

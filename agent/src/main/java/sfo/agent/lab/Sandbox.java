@@ -3,7 +3,6 @@ package sfo.agent.lab;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +13,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import sfo.ops.api.Call;
-import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
 /**
@@ -47,9 +45,11 @@ public final class Sandbox {
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
         lab.owns(process.toHandle());
-        BufferedReader out =
-                new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        String said = await(CompletableFuture.supplyAsync(() -> line(out), Sandbox::daemon), log);
+        BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
+        String said = await(
+                CompletableFuture.supplyAsync(
+                        () -> line(out), Thread.ofPlatform().daemon().name("lab-reader")::start),
+                log);
         ProcessHandle init = process.children().findFirst().orElse(process.toHandle());
         if (!said.equals("ready") || init.equals(process.toHandle())) {
             process.destroyForcibly();
@@ -75,10 +75,6 @@ public final class Sandbox {
         } catch (IOException e) {
             return e.toString();
         }
-    }
-
-    private static void daemon(Runnable work) {
-        Thread.ofPlatform().daemon().name("lab-reader").start(work);
     }
 
     private static String await(CompletableFuture<String> line, Path log) throws IOException {
@@ -111,33 +107,21 @@ public final class Sandbox {
 
     /** Runs a program in the sandbox. A non-zero exit code does not cause an exception. */
     Exec.Output run(Duration limit, List<String> argv, String stdin) throws IOException {
-        try {
-            return EXEC.run(Call.within(limit), inside(argv), stdin);
-        } catch (HostException e) {
-            throw new IOException(e.getMessage(), e);
-        }
+        return Programs.onHost(() -> EXEC.run(Call.within(limit), inside(argv), stdin));
     }
 
     /** Runs a program in the sandbox.
      * @throws IOException unless it exits with 0 */
     String need(List<String> argv, String stdin) throws IOException {
-        try {
-            return EXEC.need(Call.within(Duration.ofSeconds(20)), inside(argv), stdin);
-        } catch (HostException e) {
-            throw new IOException(e.getMessage(), e);
-        }
+        return Programs.onHost(() -> EXEC.need(Call.within(Duration.ofSeconds(20)), inside(argv), stdin));
     }
 
     /** Runs {@code ip} in the network namespace only, so that it can move NICs to other sandboxes by their process IDs. */
     void ip(String batch) throws IOException {
-        try {
-            EXEC.need(
-                    Call.within(Duration.ofSeconds(20)),
-                    List.of("nsenter", "-t", String.valueOf(pid()), "-n", "ip", "-batch", "-"),
-                    batch);
-        } catch (HostException e) {
-            throw new IOException(e.getMessage(), e);
-        }
+        Programs.onHost(() -> EXEC.need(
+                Call.within(Duration.ofSeconds(20)),
+                List.of("nsenter", "-t", String.valueOf(pid()), "-n", "ip", "-batch", "-"),
+                batch));
     }
 
     /** Kills the sandbox's process 1, which kills all its other processes, and waits for them to exit. */

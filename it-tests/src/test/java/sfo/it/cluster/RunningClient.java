@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.NavigableSet;
 import sfo.agent.lab.Workload;
 
 /**
@@ -43,12 +44,13 @@ public record RunningClient(Workload workload, Duration pause) {
     }
     /** @param since a value of {@link System#nanoTime} */
     public List<String> errors(long since) {
-        return workload.log().errorsAfter(since);
+        return List.copyOf(workload.log().timedErrorsAfter(since).values());
     }
 
     /** One line with the longest wait, which may not have ended yet, and the errors. Call it while the workload runs. */
     public String report(long since) {
-        long last = workload.log().last().orElse(since);
+        NavigableSet<Long> successes = workload.log().successes();
+        long last = successes.isEmpty() ? since : successes.last();
         long ended = count() > 1 && last - since > 0 ? longestWait(since).toNanos() : 0;
         long current = withoutPause(Duration.ofNanos(System.nanoTime() - last)).toNanos();
         List<String> errors = errors(since);
