@@ -95,7 +95,7 @@ public final class Discovery {
     }
 
     /** The definitions of the selected groups, excluding destroyed ones. */
-    public static List<GroupDefinition> definitions(List<GroupViews.Known> known, Predicate<GroupViews.Known> which) {
+    private static List<GroupDefinition> definitions(List<GroupViews.Known> known, Predicate<GroupViews.Known> which) {
         return known.stream()
                 .filter(which.and(k -> !k.state().destroyed()))
                 .flatMap(k -> k.state().definition().stream())

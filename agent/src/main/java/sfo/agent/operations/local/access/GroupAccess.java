@@ -89,10 +89,13 @@ public final class GroupAccess {
 
     /** Runs {@code next} unless the group's resources cannot be changed on this appliance now. */
     public CompletionStage<Answer> ifActive(String group, Function<GroupViews.Known, CompletionStage<Answer>> next) {
-        return snapshot(group)
-                .thenCompose(known -> notNow(group, known)
-                        .<CompletionStage<Answer>>map(CompletableFuture::completedFuture)
-                        .orElseGet(() -> next.apply(known)));
+        return snapshot(group).thenCompose(known -> ifActive(group, known, next));
+    }
+
+    private CompletionStage<Answer> ifActive(
+            String group, GroupViews.Known known, Function<GroupViews.Known, CompletionStage<Answer>> next) {
+        Optional<Answer> refusal = notNow(group, known);
+        return refusal.isPresent() ? CompletableFuture.completedFuture(refusal.get()) : next.apply(known);
     }
 
     /** The definitions of the groups that have not been destroyed. */
@@ -132,22 +135,24 @@ public final class GroupAccess {
     }
 
     public CompletionStage<List<GroupViews.Known>> snapshots() {
-        return names().thenCompose(groups -> {
-                    List<CompletableFuture<GroupViews.Known>> all =
-                            groups.stream().map(this::snapshot).toList();
-                    return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
-                            .thenApply(done ->
-                                    all.stream().map(CompletableFuture::join).toList());
-                })
+        return names().thenCompose(
+                        groups -> Stages.all(groups.stream().map(this::snapshot).toList()))
                 .orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS);
     }
 
+    /** Sends a message to the group's actor, and returns the future that the actor completes. */
+    public <T> CompletableFuture<T> ask(String group, Function<CompletableFuture<T>, GroupMember.Command> message) {
+        CompletableFuture<T> reply = new CompletableFuture<>();
+        part.registry().tell(new Groups.ToMember(group, message.apply(reply)));
+        return reply;
+    }
+
     public CompletableFuture<GroupViews.Known> snapshot(String group) {
-        CompletableFuture<GroupViews.Known> reply = new CompletableFuture<>();
-        part.registry().tell(new Groups.ToMember(group, new GroupMember.Show(reply)));
-        return reply.orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS).exceptionally(e -> {
-            throw new IllegalStateException("group " + group + " is not responding; see the agent's log", e);
-        });
+        return ask(group, GroupMember.Show::new)
+                .orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(e -> {
+                    throw new IllegalStateException("group " + group + " is not responding; see the agent's log", e);
+                });
     }
 
     /** The surveys of those appliances that answer. */
@@ -164,18 +169,11 @@ public final class GroupAccess {
     /** @param destinations whether each appliance also tests its access to the destinations of the group's services */
     public CompletionStage<List<Views.SurveyView>> survey(
             List<String> appliances, boolean storage, Optional<GroupDefinition> group, boolean destinations) {
-        List<CompletableFuture<Optional<Views.SurveyView>>> all = appliances.stream()
-                .map(appliance -> {
-                    CompletableFuture<Views.SurveyView> reply = new CompletableFuture<>();
-                    part.registry().tell(new Groups.Survey(appliance, storage, group, destinations, reply));
-                    return PeerReply.await(reply, () -> responds(appliance), LOOK, BUSY_SURVEY);
-                })
-                .toList();
-        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
-                .thenApply(done -> all.stream()
-                        .map(CompletableFuture::join)
-                        .flatMap(Optional::stream)
-                        .toList());
+        return Stages.present(appliances.stream().map(appliance -> {
+            CompletableFuture<Views.SurveyView> reply = new CompletableFuture<>();
+            part.registry().tell(new Groups.Survey(appliance, storage, group, destinations, reply));
+            return PeerReply.await(reply, () -> responds(appliance), LOOK, BUSY_SURVEY);
+        }));
     }
 
     /** Whether any group still gets messages from the appliance. False if the groups cannot be read in time. */
@@ -228,9 +226,15 @@ public final class GroupAccess {
         });
     }
 
+    /** Like {@link #ifActive}, but does not address the actor of an unknown group. */
+    public CompletionStage<Answer> ifKnownAndActive(
+            String group, Function<GroupViews.Known, CompletionStage<Answer>> next) {
+        return ifKnown(group, known -> ifActive(group, known, next));
+    }
+
     public CompletionStage<Answer> change(
             String group, UnaryOperator<GroupDefinition> change, String done, Operator by) {
-        return wish(group, false, new OperatorRequest.Change(change, done, by), GroupAccess::unseen);
+        return wish(group, new OperatorRequest.Change(change, done, by), GroupAccess::unseen);
     }
 
     /**
@@ -258,19 +262,18 @@ public final class GroupAccess {
         // The caller does not show progress.
     }
 
-    /** @param made whether the request may create an unknown group */
-    public CompletionStage<Answer> wish(String group, boolean made, OperatorRequest wish, Consumer<Progress> progress) {
+    public CompletionStage<Answer> wish(String group, OperatorRequest wish, Consumer<Progress> progress) {
         return names().thenCompose(known -> {
-            if (!made && !known.contains(group)) {
+            boolean creates = wish instanceof OperatorRequest.Create || wish instanceof OperatorRequest.Restore;
+            if (!creates && !known.contains(group)) {
                 return CompletableFuture.completedFuture(unknown(group, known));
             }
             Optional<Answer> refused = wish instanceof OperatorRequest.ShowPlan ? Optional.empty() : unstorable();
             if (refused.isPresent()) {
                 return CompletableFuture.completedFuture(refused.get());
             }
-            CompletableFuture<Answer> reply = new CompletableFuture<>();
-            part.registry().tell(new Groups.ToMember(group, new GroupMember.Wanted(wish, reply, progress)));
-            return reply.thenApply(answer -> withEstimate(answer, group, wish));
+            return this.<Answer>ask(group, reply -> new GroupMember.Wanted(wish, reply, progress))
+                    .thenApply(answer -> withEstimate(answer, group, wish));
         });
     }
 

@@ -20,19 +20,20 @@ public interface HostAction {
     /** Refuses unless the group is served here and no operation is in progress. */
     static CompletionStage<Answer> run(
             GroupsPart part, GroupAccess access, String group, Requests.Operator by, HostAction action) {
-        return access.ifActive(group, known -> {
-            return part.runner().waiting(() -> {
-                try {
-                    String outcome = action.perform(known.state().definition().orElseThrow());
-                    LoggerFactory.getLogger(HostAction.class)
-                            .info("group {}, at the request of {}: {}", group, by.user(), outcome);
-                    return Answer.of(ExitCode.DONE, outcome);
-                } catch (Invalid e) {
-                    return Answer.invalid(e);
-                } catch (HostException e) {
-                    return Answer.refused(String.valueOf(e.getMessage()), List.of());
-                }
-            });
-        });
+        return access.ifActive(
+                group,
+                known -> part.runner().waiting(() -> {
+                    try {
+                        String outcome =
+                                action.perform(known.state().definition().orElseThrow());
+                        LoggerFactory.getLogger(HostAction.class)
+                                .info("group {}, at the request of {}: {}", group, by.user(), outcome);
+                        return Answer.of(ExitCode.DONE, outcome);
+                    } catch (Invalid e) {
+                        return Answer.invalid(e);
+                    } catch (HostException e) {
+                        return Answer.refused(String.valueOf(e.getMessage()), List.of());
+                    }
+                }));
     }
 }

@@ -83,7 +83,7 @@ public final class PrerequisiteChecks {
         return reachable(group.members()).thenCompose(members -> access.survey(members, false, Optional.of(group)));
     }
 
-    private CompletionStage<List<String>> reachable(List<String> appliances) {
+    public CompletionStage<List<String>> reachable(List<String> appliances) {
         return access.silentPeers()
                 .thenApply(silent -> appliances.stream()
                         .filter(appliance -> !silent.contains(appliance))

@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -15,6 +14,7 @@ import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HealthChecks;
+import sfo.agent.operations.local.access.Stages;
 import sfo.agent.operations.local.service.LocalServices;
 import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupViews;
@@ -39,16 +39,13 @@ public record LocalAppliance(
         return access.snapshots()
                 .thenCompose(snapshots -> {
                     CompletionStage<Around> around = discovery.served(snapshots).thenCombine(services, Around::new);
-                    List<CompletableFuture<Views.GroupView>> groups = snapshots.stream()
+                    return Stages.all(snapshots.stream()
                             .filter(s -> s.state().definition().stream().anyMatch(d -> d.hasVoter(access.self()))
                                     && !s.state().destroyed())
                             .map(s -> health.unusable(s)
                                     .thenCombine(health.foundations(s), Probed::new)
                                     .thenCombine(around, (probed, rest) -> view(s, probed, rest)))
-                            .toList();
-                    return CompletableFuture.allOf(groups.toArray(CompletableFuture[]::new))
-                            .thenApply(done ->
-                                    groups.stream().map(CompletableFuture::join).toList());
+                            .toList());
                 })
                 .thenCombine(
                         access.members(),

@@ -21,7 +21,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.group.Failures;
 import sfo.agent.group.GroupMember;
-import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
@@ -29,6 +28,7 @@ import sfo.agent.operations.MonitoringOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HealthChecks;
+import sfo.agent.operations.local.access.Stages;
 import sfo.agent.rules.alert.AlertRules;
 import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.SkipRules;
@@ -136,11 +136,11 @@ public final class LocalMonitoring implements MonitoringOperations {
                     .thenCombine(backups.listPromptly(), (view, listed) -> view.withBackups(listed.orElse(List.of())))
                     .toCompletableFuture();
             CompletableFuture<List<Views.CheckView>> readiness =
-                    all(groups.stream().map(this::readiness));
+                    Stages.present(groups.stream().map(this::readiness));
             CompletableFuture<List<Observation.VolumeUsage>> usage =
-                    all(groups.stream().flatMap(this::usage));
-            CompletableFuture<List<Views.SagaView>> operations = all(groups.stream()
-                            .flatMap(this::lastOperations))
+                    Stages.present(groups.stream().flatMap(this::usage));
+            CompletableFuture<List<Views.SagaView>> operations = Stages.present(
+                            groups.stream().flatMap(this::lastOperations))
                     .thenApply(sagas -> sagas.stream()
                             .flatMap(rows -> rows.stream().skip(Math.max(0, rows.size() - 3)))
                             .toList());
@@ -163,16 +163,9 @@ public final class LocalMonitoring implements MonitoringOperations {
     @Override
     public CompletionStage<List<Observation.VolumeUsage>> usage() {
         return access.snapshots()
-                .thenCompose(groups -> all(groups.stream()
+                .thenCompose(groups -> Stages.present(groups.stream()
                         .filter(known -> !known.state().destroyed())
                         .flatMap(this::usage)));
-    }
-
-    static <T> CompletableFuture<List<T>> all(Stream<CompletableFuture<Optional<T>>> stages) {
-        List<CompletableFuture<Optional<T>>> list = stages.toList();
-        return CompletableFuture.allOf(list.toArray(CompletableFuture[]::new))
-                .thenApply(done ->
-                        list.stream().flatMap(one -> one.join().stream()).toList());
     }
 
     private CompletableFuture<Optional<Views.CheckView>> readiness(GroupViews.Known known) {
@@ -180,7 +173,7 @@ public final class LocalMonitoring implements MonitoringOperations {
         if (known.state().openOperation().isPresent() || !group.members().contains(access.self())) {
             return completedFuture(Optional.empty());
         }
-        return access.wish(group.name(), false, new OperatorRequest.Check(), GroupAccess::unseen)
+        return access.wish(group.name(), new OperatorRequest.Check(), GroupAccess::unseen)
                 .thenApply(answer -> check(answer).map(quick -> withFindings(known, answer, quick)))
                 .toCompletableFuture();
     }
@@ -278,11 +271,10 @@ public final class LocalMonitoring implements MonitoringOperations {
     private Stream<CompletableFuture<Optional<List<Views.SagaView>>>> lastOperations(GroupViews.Known known) {
         String group = known.state().definition().orElseThrow().name();
         List<String> all = known.state().operations();
-        return all.stream().skip(Math.max(0, all.size() - 2)).map(id -> {
-            CompletableFuture<List<Views.SagaView>> rows = new CompletableFuture<>();
-            part.registry().tell(new Groups.ToMember(group, new GroupMember.ShowSaga(id, rows)));
-            return rows.thenApply(Optional::of)
-                    .completeOnTimeout(Optional.empty(), LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-        });
+        return all.stream()
+                .skip(Math.max(0, all.size() - 2))
+                .map(id -> access.<List<Views.SagaView>>ask(group, rows -> new GroupMember.ShowSaga(id, rows))
+                        .thenApply(Optional::of)
+                        .completeOnTimeout(Optional.empty(), LIMIT.toMillis(), TimeUnit.MILLISECONDS));
     }
 }

@@ -8,6 +8,7 @@ import sfo.agent.operations.ReportOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.SharedSettingsOperations;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.access.Stages;
 import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.group.GroupViews;
 import sfo.config.load.Settings;
@@ -53,7 +54,7 @@ public record LocalReports(
                                     group.hasVoter(caller) && group.members().contains(access.self()))
                             .isPresent())
                     .toList();
-            CompletableFuture<List<MemberReport.Reading>> readings = LocalMonitoring.all(groups.stream()
+            CompletableFuture<List<MemberReport.Reading>> readings = Stages.present(groups.stream()
                     .flatMap(known -> monitoring
                             .usage(known)
                             .map(probe -> probe.thenApply(usage -> usage.map(found -> reading(known, found))))));

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.SnapshotOperations;
+import sfo.agent.operations.local.access.Stages;
 import sfo.agent.rules.group.GroupViews;
 import sfo.protocol.control.Views;
 import sfo.protocol.peer.MemberReport;
@@ -88,7 +89,7 @@ public final class ReportLists {
 
     private CompletableFuture<MemberReport.Lists> read(String revision, List<GroupViews.Known> groups) {
         List<String> names = names(groups);
-        CompletableFuture<List<SnapshotRequest.Reply>> replies = LocalMonitoring.all(groups.stream()
+        CompletableFuture<List<SnapshotRequest.Reply>> replies = Stages.present(groups.stream()
                 .map(known -> known.state().definition().orElseThrow())
                 .flatMap(group -> group.volumes().stream()
                         .map(volume ->

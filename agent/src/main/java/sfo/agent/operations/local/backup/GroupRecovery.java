@@ -59,8 +59,7 @@ record GroupRecovery(AgentContext agent, GroupsPart part, GroupAccess access) {
                     }
                     return dryRun
                             ? completedFuture(Answer.done("Dry run: no changes were made."))
-                            : access.wish(
-                                    group.name(), true, new OperatorRequest.Restore(group, generation, by), progress);
+                            : access.wish(group.name(), new OperatorRequest.Restore(group, generation, by), progress);
                 })
                 .thenCompose(answer -> answer);
     }

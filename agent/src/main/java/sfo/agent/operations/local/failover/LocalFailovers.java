@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 import sfo.agent.group.GroupMember;
-import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.journal.Journal;
 import sfo.agent.monitor.ActionLog;
@@ -19,6 +18,7 @@ import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HealthChecks;
+import sfo.agent.operations.local.access.Stages;
 import sfo.agent.operations.local.snapshot.LocalSnapshots;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
@@ -53,7 +53,7 @@ public record LocalFailovers(
     public CompletionStage<Answer> check(String group) {
         return discovery.beside(
                 group,
-                access.wish(group, false, new OperatorRequest.Check(), GroupAccess::unseen)
+                access.wish(group, new OperatorRequest.Check(), GroupAccess::unseen)
                         .thenCompose(checked -> health.withFindings(checked, true)));
     }
 
@@ -61,7 +61,7 @@ public record LocalFailovers(
     public CompletionStage<Answer> plan(String group, boolean undo) {
         return discovery.beside(
                 group,
-                access.wish(group, false, new OperatorRequest.ShowPlan(undo), GroupAccess::unseen)
+                access.wish(group, new OperatorRequest.ShowPlan(undo), GroupAccess::unseen)
                         .thenCompose(plan -> undo && plan.exit() == ExitCode.DONE
                                 ? health.undoObstacles(group, false).thenApply(plan::besides)
                                 : CompletableFuture.completedFuture(plan)));
@@ -71,7 +71,7 @@ public record LocalFailovers(
     public CompletionStage<Answer> failover(Requests.Failover failover, Operator by, Consumer<Progress> progress) {
         return discovery.beside(
                 failover.group(),
-                access.wish(failover.group(), false, new OperatorRequest.Failover(failover, by), progress)
+                access.wish(failover.group(), new OperatorRequest.Failover(failover, by), progress)
                         .thenCompose(answer -> failover.dryRun() && answer.exit() == ExitCode.DONE
                                 ? health.withOwnFindings(failover.group(), answer)
                                 : health.withOffline(failover.group(), answer)));
@@ -104,7 +104,7 @@ public record LocalFailovers(
     }
 
     private CompletionStage<Answer> submit(Requests.Undo undo, Operator by, Consumer<Progress> progress) {
-        return access.wish(undo.group(), false, new OperatorRequest.Undo(undo, by), progress)
+        return access.wish(undo.group(), new OperatorRequest.Undo(undo, by), progress)
                 .thenCompose(answer -> undo.dryRun() && answer.exit() == ExitCode.DONE
                         ? health.undoObstacles(undo.group(), undo.force())
                                 .thenApply(found -> UndoRules.refusing(found, Optional.empty(), true)
@@ -122,13 +122,13 @@ public record LocalFailovers(
             boolean acceptLoss,
             Operator by,
             Consumer<Progress> progress) {
-        return access.wish(group, false, new OperatorRequest.Resume(by, skip, override, false, acceptLoss), progress)
+        return access.wish(group, new OperatorRequest.Resume(by, skip, override, false, acceptLoss), progress)
                 .thenCompose(answer -> health.withOffline(group, answer));
     }
 
     @Override
     public CompletionStage<Answer> resolve(String group, Operator by) {
-        return access.wish(group, false, new OperatorRequest.Resolve(by), GroupAccess::unseen)
+        return access.wish(group, new OperatorRequest.Resolve(by), GroupAccess::unseen)
                 .thenApplyAsync(this::clearRepairWarning);
     }
 
@@ -163,10 +163,9 @@ public record LocalFailovers(
     @Override
     public CompletionStage<Answer> history(Optional<String> group) {
         return access.names()
-                .thenCompose(known -> group.filter(g -> !known.contains(g))
-                        .<CompletionStage<Answer>>map(
-                                g -> CompletableFuture.completedFuture(GroupAccess.unknown(g, known)))
-                        .orElseGet(() -> historyOf(group)));
+                .thenCompose(known -> group.isEmpty() || known.contains(group.get())
+                        ? historyOf(group)
+                        : CompletableFuture.completedFuture(GroupAccess.unknown(group.get(), known)));
     }
 
     private CompletionStage<Answer> historyOf(Optional<String> group) {
@@ -177,9 +176,7 @@ public record LocalFailovers(
                 String name = s.state().definition().map(GroupDefinition::name).orElse("");
                 if (group.isEmpty() || group.get().equals(name)) {
                     for (String saga : s.state().history()) {
-                        CompletableFuture<List<Views.SagaView>> view = new CompletableFuture<>();
-                        part.registry().tell(new Groups.ToMember(name, new GroupMember.ShowSaga(saga, view)));
-                        sagas.add(view);
+                        sagas.add(access.ask(name, rows -> new GroupMember.ShowSaga(saga, rows)));
                     }
                     s.state().definition().stream()
                             .filter(definition -> definition.members().contains(access.self()))
@@ -194,10 +191,9 @@ public record LocalFailovers(
                     }
                 }
             }
-            return CompletableFuture.allOf(sagas.toArray(CompletableFuture[]::new))
+            return Stages.all(sagas)
                     .orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS)
-                    .thenApply(done ->
-                            sagas.stream().flatMap(some -> some.join().stream()).toList())
+                    .thenApply(rows -> rows.stream().flatMap(List::stream).toList())
                     .thenApply(local -> listed(local, group))
                     .thenApply(views ->
                             Answer.done(views.size() == 1 ? "1 operation" : views.size() + " operations", views));
@@ -239,10 +235,7 @@ public record LocalFailovers(
                 return CompletableFuture.completedFuture(
                         Answer.of(ExitCode.USAGE, "group \"" + group + "\" has no checkpoint on " + access.self()));
             }
-            CompletableFuture<Answer> reply = new CompletableFuture<>();
-            String last = operations.get(operations.size() - 1);
-            part.registry().tell(new Groups.ToMember(group, new GroupMember.ShowCheckpoint(last, reply)));
-            return reply;
+            return access.ask(group, reply -> new GroupMember.ShowCheckpoint(operations.getLast(), reply));
         });
     }
 }

@@ -117,7 +117,7 @@ public record LocalMoves(AgentContext agent, GroupAccess access) implements Move
                 known -> obstacles(request, known)
                         .thenCompose(found ->
                                 found.stream().noneMatch(reason -> reason.weight() == Reason.Weight.BLOCKS)
-                                        ? access.wish(request.group(), false, wish, progress)
+                                        ? access.wish(request.group(), wish, progress)
                                                 .thenApply(answer ->
                                                         answer.exit() == ExitCode.DONE ? answer.besides(found) : answer)
                                         : completedFuture(Answer.refused(

@@ -62,7 +62,7 @@ record InterfaceChanges(GroupsPart part, GroupAccess access) {
         }
         OperatorRequest request = new OperatorRequest.Change(
                 group -> InterfaceRules.changed(group, change), subject(change) + " was changed", by);
-        return access.wish(change.group(), false, request, progress);
+        return access.wish(change.group(), request, progress);
     }
 
     private CompletionStage<List<Reason>> check(GroupViews.Known known, Requests.InterfaceChange change) {

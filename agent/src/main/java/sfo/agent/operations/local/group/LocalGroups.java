@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.volume.Replicas;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.Timetable;
@@ -54,10 +55,7 @@ public record LocalGroups(GroupsPart part, GroupAccess access, MemberChanges mem
             List<String> flaws = DefinitionRules.flaws(group, surveys);
             return flaws.isEmpty()
                     ? access.wish(
-                            group.name(),
-                            true,
-                            new OperatorRequest.Create(GroupSetting.forNewGroup(group), by),
-                            progress)
+                            group.name(), new OperatorRequest.Create(GroupSetting.forNewGroup(group), by), progress)
                     : CompletableFuture.completedFuture(Answer.refused(
                             "group " + group.name() + " was not created: " + String.join("; ", flaws), List.of()));
         });
@@ -68,7 +66,7 @@ public record LocalGroups(GroupsPart part, GroupAccess access, MemberChanges mem
         return access.ifReleasable(
                 group,
                 ReasonCode.MOUNT_BUSY::isOf,
-                () -> access.wish(group, false, new OperatorRequest.Destroy(by), progress));
+                () -> access.wish(group, new OperatorRequest.Destroy(by), progress));
     }
 
     @Override
@@ -97,7 +95,7 @@ public record LocalGroups(GroupsPart part, GroupAccess access, MemberChanges mem
                             .thenApply(surveys -> DefinitionRules.flawsOfTerms(before, after, surveys));
                 })
                 .thenCompose(flaws -> flaws.isEmpty()
-                        ? access.wish(change.group(), false, wish, progress)
+                        ? access.wish(change.group(), wish, progress)
                         : CompletableFuture.completedFuture(
                                 Answer.refused("no changes were made: " + String.join("; ", flaws), List.of())));
     }
@@ -106,7 +104,7 @@ public record LocalGroups(GroupsPart part, GroupAccess access, MemberChanges mem
     public CompletionStage<Answer> changeMembers(
             Requests.MembersChange change, Operator by, Consumer<Progress> progress) {
         return change.rebuilds()
-                ? new MemberRebuild(part, access).rebuild(change, by)
+                ? new MemberRebuild(part, access, new Replicas(part, access)).rebuild(change, by)
                 : membership.change(change, by, progress);
     }
 

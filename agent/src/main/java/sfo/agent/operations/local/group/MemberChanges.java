@@ -64,7 +64,6 @@ public record MemberChanges(GroupAccess access, LocalVolumes volumes) {
                 .thenCompose(made -> volumes.mirrored(after.name(), mirrored, false))
                 .thenCompose(ended -> access.wish(
                         after.name(),
-                        false,
                         new OperatorRequest.Change(
                                 d -> DefinitionRules.withMembers(d, c, access.self()),
                                 "the members of group " + after.name() + " are " + String.join(", ", after.members()),

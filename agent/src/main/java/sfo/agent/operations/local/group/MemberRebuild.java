@@ -25,18 +25,8 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
 /** {@code sfo group replace GROUP a a}: a member keeps its name, and gets new replicas, backing paths or NICs. */
-final class MemberRebuild {
+record MemberRebuild(GroupsPart part, GroupAccess access, Replicas replicas) {
     private static final Duration LIMIT = Duration.ofSeconds(30);
-
-    private final GroupsPart part;
-    private final GroupAccess access;
-    private final Replicas replicas;
-
-    MemberRebuild(GroupsPart part, GroupAccess access) {
-        this.part = part;
-        this.access = access;
-        this.replicas = new Replicas(part, access);
-    }
 
     CompletionStage<Answer> rebuild(Requests.MembersChange c, Operator by) {
         String member = c.in().orElseThrow();

@@ -66,14 +66,10 @@ public record LocalServices(GroupsPart part, GroupAccess access, ApplianceOperat
         if (service.destination().isEmpty()) {
             return create.get();
         }
-        return access.silentPeers()
-                .thenCompose(silent -> access.survey(
-                        group.members().stream()
-                                .filter(member -> !silent.contains(member))
-                                .toList(),
-                        false,
-                        Optional.of(group.withServices(List.of(service))),
-                        true))
+        return access.prerequisites
+                .reachable(group.members())
+                .thenCompose(members ->
+                        access.survey(members, false, Optional.of(group.withServices(List.of(service))), true))
                 .thenApply(surveys -> CopyAdvice.access(group, service, access.self(), surveys))
                 .thenCompose(found -> found.stream().anyMatch(reason -> reason.weight() == Reason.Weight.BLOCKS)
                         ? CompletableFuture.completedFuture(Answer.refused(

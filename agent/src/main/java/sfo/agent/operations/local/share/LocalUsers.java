@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -333,12 +332,9 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
     }
 
     private CompletionStage<Answer> onActive(String group, Function<GroupDefinition, CompletionStage<Answer>> next) {
-        return access.ifKnown(
+        return access.ifKnownAndActive(
                 group,
-                known -> access.notNow(group, known)
-                        .<CompletionStage<Answer>>map(CompletableFuture::completedFuture)
-                        .orElseGet(() -> next.apply(known.state().definition().orElseThrow())
-                                .exceptionally(LocalUsers::refused)));
+                known -> next.apply(known.state().definition().orElseThrow()).exceptionally(LocalUsers::refused));
     }
 
     private <T> CompletionStage<T> onHost(HostWork<T> work) {

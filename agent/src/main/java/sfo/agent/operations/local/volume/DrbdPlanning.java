@@ -55,7 +55,7 @@ record DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
                                     n.backing())))
                     .get(0);
         } catch (IllegalArgumentException e) {
-            return usage(e);
+            return completedFuture(Answer.invalid(e));
         }
         return surveyed(group, draft, surveys -> {
             if (!request.keepData()) {
@@ -174,7 +174,7 @@ record DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
             planned = ManagedDrbdRules.plan(
                     group.name(), draft, bytes, UUID.randomUUID().toString(), known, List.copyOf(surveys.values()));
         } catch (IllegalArgumentException e) {
-            return usage(e);
+            return completedFuture(Answer.invalid(e));
         }
         return next.apply(planned);
     }
@@ -223,10 +223,6 @@ record DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
         return volume.hasTunnel()
                 ? "UDP port " + volume.port() + ". WireGuard encrypts DRBD's link"
                 : "TCP port " + volume.port() + ". DRBD's link is authenticated but not encrypted";
-    }
-
-    private static CompletionStage<Answer> usage(IllegalArgumentException e) {
-        return completedFuture(Answer.invalid(e));
     }
 
     static CompletionStage<Answer> refused(List<Reason> reasons) {

@@ -25,24 +25,20 @@ record ExistingDataChecks(GroupsPart part, GroupAccess access, Replicas replicas
 
     /** See {@code VolumeOperations.existingData}. */
     CompletionStage<Answer> inspect(String group, String volume, String device) {
-        return access.ifKnown(group, known -> {
-            Optional<Answer> refused = access.notNow(group, known);
-            if (refused.isPresent()) {
-                return completedFuture(refused.get());
-            }
-            return part.runner()
-                    .blocking(() -> Answer.done(
-                            "",
-                            part.host()
-                                    .mirror()
-                                    .inspectExisting(
-                                            group,
-                                            volume,
-                                            Path.of(device),
-                                            known.state().claim(),
-                                            call())))
-                    .exceptionally(e -> refused(unusable(access.self() + ": " + e.getMessage())));
-        });
+        return access.ifKnownAndActive(
+                group,
+                known -> part.runner()
+                        .blocking(() -> Answer.done(
+                                "",
+                                part.host()
+                                        .mirror()
+                                        .inspectExisting(
+                                                group,
+                                                volume,
+                                                Path.of(device),
+                                                known.state().claim(),
+                                                call())))
+                        .exceptionally(e -> refused(unusable(access.self() + ": " + e.getMessage()))));
     }
 
     /** Runs {@code next} if the data can be kept, and nothing on the peer endangers it. */

@@ -22,7 +22,6 @@ import sfo.agent.group.GroupMember;
 import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.VolumeOperations;
-import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ManagedDrbdRules;
@@ -50,6 +49,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 import sfo.protocol.peer.MirrorMessage;
+import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
@@ -99,9 +99,8 @@ public final class LocalVolumes implements VolumeOperations {
             return CompletableFuture.completedFuture(Answers.busy(n.group(), "cdp create"));
         }
         return CompletableFuture.completedFuture(access)
-                .thenCompose(GroupAccess::snapshots)
-                .thenCompose(known -> access.snapshot(n.group())
-                        .thenCompose(s -> create(n, s, Discovery.definitions(known, each -> true), by, progress)))
+                .thenCompose(GroupAccess::definitions)
+                .thenCompose(known -> access.ifActive(n.group(), s -> create(n, s, known, by, progress)))
                 .whenComplete((answer, error) -> creating.remove(n.group()))
                 .thenCompose(answer -> answer.ifDone(() -> slowDisks(n.group()).thenApply(answer::besides)));
     }
@@ -132,10 +131,7 @@ public final class LocalVolumes implements VolumeOperations {
             List<GroupDefinition> known,
             Operator by,
             Consumer<Progress> progress) {
-        Optional<Answer> refused = access.notNow(n.group(), s);
-        if (refused.isPresent()) {
-            return CompletableFuture.completedFuture(refused.get());
-        }
+
         GroupDefinition group = s.state().definition().orElseThrow();
         if (n.managedDrbd()) {
             return drbd.plan(
@@ -207,7 +203,7 @@ public final class LocalVolumes implements VolumeOperations {
                     .flatMap(volume -> ReplicaRules.inherentLoss(group.name(), volume).stream())
                     .toList()));
         }
-        return replicas.discard(group.name(), emptyOn(n, group), volumes)
+        return replicas.prepare(group.name(), emptyOn(n, group), volumes, Action.DISCARD)
                 .thenCombine(
                         n.keepData()
                                 ? abandon(group.name(), volumes.get(0), answer)
@@ -470,9 +466,7 @@ public final class LocalVolumes implements VolumeOperations {
     }
 
     private CompletableFuture<String> wants(String group, Volume volume, boolean wanted) {
-        CompletableFuture<String> reply = new CompletableFuture<>();
-        part.registry().tell(new Groups.ToMember(group, new GroupMember.MirrorWanted(volume, wanted, reply)));
-        return reply;
+        return access.ask(group, reply -> new GroupMember.MirrorWanted(volume, wanted, reply));
     }
 
     private CompletionStage<Answer> destroy(GroupDefinition group, Claim claim, Volume volume, Operator by) {

@@ -17,6 +17,7 @@ import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.group.ReplicaRequests;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.access.Stages;
 import sfo.agent.rules.definition.ManagedDrbdRules;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.runtime.KeepAlive;
@@ -36,17 +37,11 @@ import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 public record Replicas(GroupsPart part, GroupAccess access) {
     private static final Duration PEER = Duration.ofSeconds(10);
 
-    /** Runs {@code next} if every member's backing may be used. No disk is wiped before all have been checked. */
-    public CompletionStage<Answer> ifUsable(
-            String group,
-            List<String> members,
-            List<Volume> volumes,
-            boolean wipe,
-            Supplier<CompletionStage<Answer>> next) {
-        return ifUsable(group, members, volumes, wipe, false, next);
-    }
-
-    /** @param dryRun whether to run {@code next} without wiping */
+    /**
+     * Runs {@code next} if every member's backing may be used. No disk is wiped before all have been checked.
+     *
+     * @param dryRun whether to run {@code next} without wiping
+     */
     CompletionStage<Answer> ifUsable(
             String group,
             List<String> members,
@@ -103,7 +98,7 @@ public record Replicas(GroupsPart part, GroupAccess access) {
         }
         return mismatch.thenCompose(reason -> reason.isPresent()
                 ? completedFuture(refused(List.of(reason.get())))
-                : ifUsable(group.name(), members, volumes, wipe, next));
+                : ifUsable(group.name(), members, volumes, wipe, false, next));
     }
 
     /** Whether the member's backing might hold data. Also true if the check fails for any other reason. */
@@ -142,11 +137,6 @@ public record Replicas(GroupsPart part, GroupAccess access) {
                 });
     }
 
-    /** Removes what a failed creation left behind, and lists what could not be removed. */
-    CompletionStage<List<String>> discard(String group, List<String> members, List<Volume> volumes) {
-        return prepare(group, members, volumes, Action.DISCARD);
-    }
-
     /** Asks the members to perform the action on their backings, and returns their errors. */
     CompletionStage<List<String>> prepare(String group, List<String> members, List<Volume> volumes, Action action) {
         return askAll(
@@ -172,14 +162,10 @@ public record Replicas(GroupsPart part, GroupAccess access) {
 
     private CompletionStage<List<String>> askAll(
             List<String> members, List<Volume> volumes, Function<Volume, MirrorMessage> request) {
-        List<CompletableFuture<Optional<String>>> all = members.stream()
+        return Stages.present(members.stream()
                 .flatMap(member -> volumes.stream()
                         .map(volume -> ask(member, volume, request.apply(volume))
-                                .thenApply(reply -> reply.refused().map(why -> member + ": " + why))))
-                .toList();
-        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
-                .thenApply(done ->
-                        all.stream().flatMap(reply -> reply.join().stream()).toList());
+                                .thenApply(reply -> reply.refused().map(why -> member + ": " + why)))));
     }
 
     /** Each member's reply to a DRBD survey of the volume's backing. */
@@ -189,10 +175,8 @@ public record Replicas(GroupsPart part, GroupAccess access) {
 
     private CompletionStage<List<ReplicaCreated>> surveyDrbd(String group, List<String> members, Volume volume) {
         MirrorMessage request = new MirrorMessage.PrepareReplica(access.self(), group, volume, Action.SURVEY_DRBD);
-        List<CompletableFuture<ReplicaCreated>> all =
-                members.stream().map(member -> ask(member, volume, request)).toList();
-        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
-                .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
+        return Stages.all(
+                members.stream().map(member -> ask(member, volume, request)).toList());
     }
 
     private CompletableFuture<ReplicaCreated> ask(String member, Volume volume, MirrorMessage request) {

@@ -9,7 +9,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import sfo.agent.group.Failures;
 import sfo.agent.group.GroupsPart;
-import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ManagedDrbdRules;
@@ -32,13 +31,11 @@ import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, DrbdPlanning drbd) {
     CompletionStage<Answer> convert(
             String group, String name, boolean dryRun, Operator by, Consumer<Progress> progress) {
-        return access.ifKnown(group, known -> {
-            Optional<Answer> refused = access.notNow(group, known);
+        return access.ifKnownAndActive(group, known -> {
             GroupDefinition definition = known.state().definition().orElseThrow();
             Optional<Volume> volume = definition.volume(name);
-            if (refused.isPresent() || volume.isEmpty()) {
-                return completedFuture(
-                        refused.orElseGet(() -> Answer.invalid(DefinitionRules.noVolume(definition, name))));
+            if (volume.isEmpty()) {
+                return completedFuture(Answer.invalid(DefinitionRules.noVolume(definition, name)));
             }
             if (volume.get().managedDrbd().isPresent()) {
                 return isConverting(group, volume.get())
@@ -65,10 +62,10 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
             return completedFuture(
                     Answer.of(ExitCode.USAGE, "volume " + former.name() + " cannot be converted: " + against.get()));
         }
-        return access.snapshots()
+        return access.definitions()
                 .thenCompose(all -> drbd.planConversion(
                         group,
-                        Discovery.definitions(all, each -> true),
+                        all,
                         former,
                         planned -> access.prerequisites.guard(
                                 group,
@@ -103,7 +100,7 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
             GroupViews.Known known, Volume volume, Operator by, Consumer<Progress> progress) {
         String group = known.state().definition().orElseThrow().name();
         var request = new OperatorRequest.Resume(by, known.state().skipped(), Optional.empty(), true);
-        return access.wish(group, false, request, progress)
+        return access.wish(group, request, progress)
                 .thenCompose(restarted -> isConverting(group, volume)
                         .thenApply(unfinished -> restarted.exit() == ExitCode.DONE && !unfinished
                                 ? Answer.done("Volume " + volume.name() + " now uses DRBD, on "
