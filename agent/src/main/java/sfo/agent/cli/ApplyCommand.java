@@ -2,7 +2,6 @@ package sfo.agent.cli;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -13,6 +12,7 @@ import sfo.agent.cli.apply.ApplyPlan;
 import sfo.agent.cli.command.AcceptExposure;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.config.load.SettingsErrors;
 import sfo.config.load.StandaloneFile;
@@ -93,12 +93,10 @@ final class ApplyCommand extends Subcommand {
     }
 
     static ApplyPlan.Site site(Subcommand command, Views.StatusView status) {
-        List<String> appliances =
-                new ArrayList<>(command.operations().appliance().appliances());
-        appliances.addAll(command.operations().appliance().witnesses());
+
         return new ApplyPlan.Site(
                 status.groups().stream().map(Views.GroupView::definition).toList(),
-                appliances,
+                command.operations().appliance().appliancesAndWitnesses(),
                 status.defaultEngine(),
                 command.operations().shares()::fault,
                 command.operations().shares()::contents,
@@ -111,8 +109,7 @@ final class ApplyCommand extends Subcommand {
 
     private void show(ApplyPlan plan) {
         Table table = new Table("");
-        plan.differences()
-                .forEach(it -> table.row(it.action().name().toLowerCase(Locale.ROOT), it.object(), it.detail()));
+        plan.differences().forEach(it -> table.row(Render.word(it.action()), it.object(), it.detail()));
         String text = table.text(width());
         if (json) {
             session().console.err(text);

@@ -6,44 +6,81 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Help;
-import sfo.agent.cli.appliance.ApplianceSubcommands;
+import sfo.agent.cli.appliance.AlertCommands;
+import sfo.agent.cli.appliance.CertCommands;
+import sfo.agent.cli.appliance.DashboardCommands;
+import sfo.agent.cli.appliance.SetupCommands;
+import sfo.agent.cli.appliance.StatusCommands;
+import sfo.agent.cli.appliance.TokenCommands;
 import sfo.agent.cli.backup.BackupCommands;
-import sfo.agent.cli.failover.FailoverSubcommands;
+import sfo.agent.cli.failover.DrillCommand;
+import sfo.agent.cli.failover.FailoverCommand;
+import sfo.agent.cli.failover.HistoryCommands;
+import sfo.agent.cli.failover.MoveCommands;
+import sfo.agent.cli.failover.RecoveryCommands;
 import sfo.agent.cli.group.GroupCommands;
 import sfo.agent.cli.iscsi.TargetCommands;
-import sfo.agent.cli.service.ServiceSubcommands;
-import sfo.agent.cli.share.ShareSubcommands;
+import sfo.agent.cli.service.AutoCommands;
+import sfo.agent.cli.service.UnitCommands;
+import sfo.agent.cli.share.DomainCommands;
+import sfo.agent.cli.share.ListClients;
+import sfo.agent.cli.share.ShareCommands;
+import sfo.agent.cli.share.UserCommands;
 import sfo.agent.cli.volume.CdpCommands;
 import sfo.agent.cli.volume.SnapshotCommands;
 
 /** The top-level commands, under the headings and in the order of {@code sfo -h}. */
 final class CommandSections {
     private static final List<Section> SECTIONS = List.of(
-            new Section("Status", ApplianceSubcommands.STATUS),
-            new Section("Groups", List.of(GroupCommands.class, ExportCommand.class, ApplyCommand.class)),
-            new Section("Failover and recovery", FailoverSubcommands.OPERATIONS),
-            new Section("Shares and services", ShareSubcommands.ALL)
-                    .and(List.of(TargetCommands.class))
-                    .and(ServiceSubcommands.ALL),
             new Section(
-                            "Volumes and backups",
-                            List.of(
-                                    CdpCommands.class,
-                                    SnapshotCommands.class,
-                                    BackupCommands.class,
-                                    RestoreCommand.class))
-                    .and(FailoverSubcommands.CHECKPOINTS),
-            new Section("Setup and administration", ApplianceSubcommands.PLUGINS)
-                    .and(List.of(SwitchCommands.class))
-                    .and(ApplianceSubcommands.ADMINISTRATION)
-                    .and(List.of(SupportBundleCommand.class, LauncherCommands.Agent.class)),
+                    "Status", StatusCommands.Status.class, StatusCommands.Members.class, StatusCommands.Watch.class),
+            new Section("Groups", GroupCommands.class, ExportCommand.class, ApplyCommand.class),
             new Section(
-                    "Demo and help", List.of(LauncherCommands.Demo.class, VersionCommand.class, HelpCommand.class)));
+                    "Failover and recovery",
+                    RecoveryCommands.Check.class,
+                    RecoveryCommands.PlanVerb.class,
+                    DrillCommand.class,
+                    FailoverCommand.class,
+                    RecoveryCommands.Undo.class,
+                    MoveCommands.Move.class,
+                    MoveCommands.Adopt.class,
+                    MoveCommands.Maintenance.class,
+                    RecoveryCommands.Resume.class,
+                    RecoveryCommands.Resolve.class,
+                    HistoryCommands.History.class),
+            new Section(
+                    "Shares and services",
+                    ShareCommands.class,
+                    UserCommands.class,
+                    DomainCommands.class,
+                    ListClients.class,
+                    TargetCommands.class,
+                    UnitCommands.class,
+                    AutoCommands.class),
+            new Section(
+                    "Volumes and backups",
+                    CdpCommands.class,
+                    SnapshotCommands.class,
+                    BackupCommands.class,
+                    RestoreCommand.class,
+                    HistoryCommands.Checkpoint.class),
+            new Section(
+                    "Setup and administration",
+                    StatusCommands.Plugin.class,
+                    SwitchCommands.class,
+                    SetupCommands.Init.class,
+                    SetupCommands.Join.class,
+                    TokenCommands.class,
+                    AlertCommands.class,
+                    DashboardCommands.class,
+                    CertCommands.class,
+                    SupportBundleCommand.class,
+                    LauncherCommands.Agent.class),
+            new Section("Demo and help", LauncherCommands.Demo.class, VersionCommand.class, HelpCommand.class));
 
     private record Section(String heading, List<Class<?>> commands) {
-        Section and(List<Class<?>> more) {
-            return new Section(
-                    heading, Stream.concat(commands.stream(), more.stream()).toList());
+        Section(String heading, Class<?>... commands) {
+            this(heading, List.of(commands));
         }
 
         String render(Help root) {

@@ -4,25 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
+import sfo.agent.cli.command.BareCommand;
 
 /** {@code sfo help}. Needs no session, so it also works without an agent. */
 @Command(
         name = "help",
         description = "Show the help for a command.",
         footer = {"", "Examples:", "  sfo help failover", "  sfo help group create"})
-final class HelpCommand implements Runnable {
-    @Option(
-            names = {"-h", "--help"},
-            usageHelp = true,
-            description = "Show this help and exit.")
-    boolean help;
-
-    @Spec
-    CommandSpec spec = CommandSpec.create();
+final class HelpCommand extends BareCommand implements Runnable {
 
     @Parameters(
             paramLabel = "COMMAND",

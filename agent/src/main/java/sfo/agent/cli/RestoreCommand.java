@@ -14,12 +14,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import sfo.agent.cli.apply.ApplyPlan;
-import sfo.agent.cli.apply.GroupExport;
+import sfo.agent.cli.apply.Hocon;
 import sfo.agent.cli.apply.NewSite;
-import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.SiteRestoreOperations;
@@ -56,9 +54,7 @@ import sfo.protocol.model.ShellWord;
             "  sfo restore g1 --from backup@vault:/srv/tank --at 2027-01-31",
             "  sfo restore g1 --from zfs://root@vault/back/pool --nic a=eno1 --nic b=eno1"
         })
-final class RestoreCommand extends Subcommand {
-    @Parameters(paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
+final class RestoreCommand extends OnGroup {
 
     @Option(
             names = "--from",
@@ -203,7 +199,7 @@ final class RestoreCommand extends Subcommand {
         }
         Views.StatusView status = await(operations().appliance().status());
         ApplyPlan.Site here = ApplyCommand.site(this, status);
-        String file = GroupExport.hocon(site.file(
+        String file = Hocon.document(site.file(
                 source.group(),
                 definition(group),
                 status.appliance(),
@@ -240,9 +236,9 @@ final class RestoreCommand extends Subcommand {
             return Answer.done(checked);
         }
         // Verifying the files takes long, so it follows everything else that can refuse the restore.
-        return confirmed("Restore group " + group + " on these appliances?")
-                ? withSource(true, false, verified -> carryOut(verified, plan))
-                : Session.unchanged();
+        return ifConfirmed(
+                "Restore group " + group + " on these appliances?",
+                () -> withSource(true, false, verified -> carryOut(verified, plan)));
     }
 
     private static void requireSuitableVolumes(Source source, GroupDefinition planned) {

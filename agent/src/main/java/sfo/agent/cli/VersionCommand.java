@@ -4,9 +4,8 @@ import java.io.PrintWriter;
 import java.util.Map;
 import java.util.Objects;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
+import sfo.agent.cli.command.BareCommand;
 import sfo.protocol.json.Json;
 
 /** {@code sfo version}. Needs no session, so it also works without an agent. */
@@ -17,15 +16,7 @@ import sfo.protocol.json.Json;
             "No agent is needed. With --socket PATH, the version of the agent running at that socket is printed instead."
         },
         footer = {"", "Examples:", "  sfo version", "  sfo version --json"})
-final class VersionCommand implements Runnable {
-    @Option(
-            names = {"-h", "--help"},
-            usageHelp = true,
-            description = "Show this help and exit.")
-    boolean help;
-
-    @Spec
-    CommandSpec spec = CommandSpec.create();
+final class VersionCommand extends BareCommand implements Runnable {
 
     @Option(names = "--json", description = "Print the version as one line of JSON.")
     boolean json;

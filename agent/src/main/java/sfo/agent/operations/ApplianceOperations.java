@@ -2,6 +2,7 @@ package sfo.agent.operations;
 
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import sfo.protocol.control.Views;
 
 /** Reports the state and capabilities of this appliance and its peers. */
@@ -23,4 +24,8 @@ public interface ApplianceOperations {
     List<String> witnesses();
 
     List<Views.PluginView> plugins();
+
+    default List<String> appliancesAndWitnesses() {
+        return Stream.concat(appliances().stream(), witnesses().stream()).toList();
+    }
 }

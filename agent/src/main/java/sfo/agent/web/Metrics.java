@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import sfo.agent.cli.render.Render;
 import sfo.agent.operations.AlertOperations.Delivery;
 import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.UnitRules;
@@ -26,23 +27,16 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.Finding;
 
 /** Renders an observation in the Prometheus text format. An unknown value has no series; it is never reported as 0. */
-final class Metrics {
+record Metrics(Observation seen, Samples samples) {
     private static final List<String> MEMBER_STATES = List.of("up", "joining", "unreachable", "down", "absent");
     private static final List<String> ROLES = List.of("active", "standby", "spare", "witness");
     private static final Predicate<Reason> OUTAGES =
             ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE);
     private static final Set<Sync> BEHIND = Set.of(Sync.SOLO, Sync.SYNCING);
 
-    private final Observation seen;
-    private final Samples samples;
-
-    private Metrics(Observation seen) {
-        this.seen = seen;
-        this.samples = new Samples(seen.status().appliance(), seen.status().version());
-    }
-
     static byte[] render(Observation seen, List<Finding> findings, List<Delivery> deliveries) {
-        Samples samples = new Metrics(seen).collect();
+        Samples samples = new Samples(seen.status().appliance(), seen.status().version());
+        new Metrics(seen, samples).collect();
         findings.forEach(finding -> samples.flag(
                 Metric.ALERT_ACTIVE,
                 !finding.clearing(),
@@ -54,7 +48,7 @@ final class Metrics {
         return samples.text();
     }
 
-    private Samples collect() {
+    private void collect() {
         samples.time(Metric.OBSERVATION_TIMESTAMP_SECONDS, seen.at());
         samples.time(Metric.CERTIFICATE_EXPIRY_TIMESTAMP_SECONDS, seen.certificateExpiry(), "appliance");
         samples.time(Metric.CERTIFICATE_EXPIRY_TIMESTAMP_SECONDS, seen.authorityExpiry(), "authority");
@@ -70,7 +64,6 @@ final class Metrics {
         seen.operations().stream()
                 .sorted(Comparator.comparing(Views.SagaView::started))
                 .forEach(this::operation);
-        return samples;
     }
 
     private void activity(DeviceCounters counters, String... labels) {
@@ -96,7 +89,7 @@ final class Metrics {
     private void group(Views.GroupView group) {
         String name = group.definition().name();
         for (Views.GroupState state : Views.GroupState.values()) {
-            samples.flag(Metric.GROUP_STATE, state == group.state(), name, lower(state));
+            samples.flag(Metric.GROUP_STATE, state == group.state(), name, Render.word(state));
         }
         ROLES.forEach(role -> samples.flag(Metric.GROUP_ROLE, role.equals(role(group)), name, role));
         samples.flag(Metric.GROUP_SERVING, isServing(group), name);
@@ -175,14 +168,14 @@ final class Metrics {
         }
         check.reasons().stream()
                 .collect(Collectors.groupingBy(
-                        reason -> List.of(reason.code(), lower(reason.weight())), Collectors.counting()))
+                        reason -> List.of(reason.code(), Render.word(reason.weight())), Collectors.counting()))
                 .forEach((key, count) ->
                         samples.count(Metric.FAILOVER_REASONS, count, check.group(), key.get(0), key.get(1)));
     }
 
     private void replica(String group, Volume volume, MirrorState mirror) {
         for (Sync state : Sync.values()) {
-            samples.flag(Metric.REPLICA_STATE, state == mirror.sync(), group, volume.name(), lower(state));
+            samples.flag(Metric.REPLICA_STATE, state == mirror.sync(), group, volume.name(), Render.word(state));
         }
         if (volume.kind().hasReplica()) {
             lag(group, volume, mirror);
@@ -268,9 +261,5 @@ final class Metrics {
 
     private static double seconds(Duration duration) {
         return duration.toMillis() / 1000.0;
-    }
-
-    private static String lower(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
     }
 }

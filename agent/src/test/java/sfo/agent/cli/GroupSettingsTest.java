@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.cli.apply.ApplyPlan;
 import sfo.agent.cli.apply.GroupExport;
+import sfo.agent.cli.apply.Hocon;
 import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.SettingType;
@@ -76,7 +77,7 @@ class GroupSettingsTest {
 
     /** Runs the commands that {@code apply --prune} plans for an export, and returns what they ask of the agent. */
     private List<Object> applyExport(GroupDefinition exported, GroupDefinition existing) throws IOException {
-        Path file = Files.writeString(directory.resolve("g1.conf"), GroupExport.hocon(GroupExport.of(exported)));
+        Path file = Files.writeString(directory.resolve("g1.conf"), Hocon.document(GroupExport.of(exported)));
         ApplyPlan.Site site = new ApplyPlan.Site(
                 List.of(existing),
                 List.of("a", "b", "w"),

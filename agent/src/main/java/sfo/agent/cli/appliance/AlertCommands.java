@@ -16,7 +16,7 @@ import sfo.protocol.peer.Finding;
         name = "alert",
         description = "Set the alert channels, test them, and list the active alerts.",
         subcommands = {AlertSet.class, AlertCommands.ListAlerts.class, AlertCommands.TestAlerts.class})
-final class AlertCommands extends CommandGroup {
+public final class AlertCommands extends CommandGroup {
     private static final String SET_UP = "To add a channel, see: sfo alert set -h";
 
     @Command(

@@ -20,7 +20,7 @@ import sfo.protocol.control.Answer;
         name = "cert",
         description = "Show and renew this appliance's TLS certificates.",
         subcommands = {CertCommands.Show.class, CertCommands.Renew.class})
-final class CertCommands extends CommandGroup {
+public final class CertCommands extends CommandGroup {
     abstract static class Verb extends Subcommand {
         @Override
         protected final String render(Object body) {

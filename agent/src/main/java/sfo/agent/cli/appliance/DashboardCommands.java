@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import sfo.agent.cli.command.CommandGroup;
-import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.command.Look;
 import sfo.agent.operations.SharedSettingsOperations;
 import sfo.agent.tls.Secrets;
 import sfo.protocol.control.Answer;
@@ -19,7 +19,7 @@ import sfo.protocol.peer.SharedSettings;
         name = "dashboard",
         description = "Set up the dashboard of all members.",
         subcommands = {DashboardCommands.SetVerb.class, DashboardCommands.Authority.class})
-final class DashboardCommands extends CommandGroup {
+public final class DashboardCommands extends CommandGroup {
     /** A token is present only if the command has just created it. */
     record Body(
             boolean changed,
@@ -168,15 +168,10 @@ final class DashboardCommands extends CommandGroup {
                 "Import it again after you add an appliance or change --domain. The appliance with the CA's key must be running."
             },
             footer = {"", "Examples:", "  sfo dashboard ca"})
-    static final class Authority extends Subcommand {
+    static final class Authority extends Look {
         @Override
         protected Answer run() {
             return await(operations().sharedSettings().dashboardAuthority());
-        }
-
-        @Override
-        protected boolean onlyBody() {
-            return true;
         }
 
         @Override

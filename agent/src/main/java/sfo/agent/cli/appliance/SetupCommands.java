@@ -40,7 +40,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.Introduction;
 
 /** {@code sfo init} and {@code sfo join}. They run in the launcher's own process, before the appliance has an agent. */
-final class SetupCommands {
+public final class SetupCommands {
     private static final Duration START = Duration.ofSeconds(90);
 
     private SetupCommands() {}
@@ -242,7 +242,7 @@ final class SetupCommands {
                 "  sfo init",
                 "  sfo init --name a --address 10.77.0.11 --ping-target 10.77.0.254 -y"
             })
-    static final class Init extends Setup {
+    public static final class Init extends Setup {
         private static final int MAX_TOKENS = 20;
 
         /** @param token the first of the tokens */
@@ -295,7 +295,7 @@ final class SetupCommands {
                         + " the command then enables and starts the agent, and waits until it reaches the first appliance."
             },
             footer = {"", "Examples:", "  sfo join", "  sfo join TOKEN --name b --mirror-address 10.78.0.12 -y"})
-    static final class Join extends Setup {
+    public static final class Join extends Setup {
         record Joined(String appliance, String settings, List<String> peers) {}
 
         @Parameters(

@@ -3,10 +3,8 @@ package sfo.agent.cli.appliance;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.render.Render;
@@ -15,7 +13,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Views;
 
 /** The read-only subcommands: status, watch, members and plugin. */
-final class StatusCommands {
+public final class StatusCommands {
 
     private StatusCommands() {}
 
@@ -27,10 +25,7 @@ final class StatusCommands {
                 "-v adds claims, MAC addresses and the agents' addresses."
             },
             footer = {"", "Examples:", "  sfo status", "  sfo status g1 --json", "  sfo status -v"})
-    static final class Status extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
-        @Nullable
-        String group;
+    public static final class Status extends Look.AtGroups {
 
         @Override
         protected Answer run() {
@@ -47,10 +42,7 @@ final class StatusCommands {
             name = "watch",
             description = "Show the status and refresh it every second until Ctrl-C.",
             footer = {"", "Example: sfo watch g1"})
-    static final class Watch extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
-        @Nullable
-        String group;
+    public static final class Watch extends Look.AtGroups {
 
         @Override
         protected Answer run() {
@@ -80,7 +72,7 @@ final class StatusCommands {
             name = "members",
             description = "List the appliances as seen from this one.",
             footer = {"", "Example: sfo members"})
-    static final class Members extends Look {
+    public static final class Members extends Look {
         @Override
         protected Answer run() {
             return Answer.done("", status(null).members());
@@ -97,7 +89,7 @@ final class StatusCommands {
             name = "plugin",
             description = "List, install and remove the plugins that manage each kind of resource.",
             subcommands = {PluginList.class, PluginCommands.Install.class, PluginCommands.Remove.class})
-    static final class Plugin extends CommandGroup {}
+    public static final class Plugin extends CommandGroup {}
 
     @Command(
             name = "list",

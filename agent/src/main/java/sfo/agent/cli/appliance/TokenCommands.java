@@ -22,7 +22,7 @@ import sfo.protocol.model.Invalid;
         name = "token",
         description = "Manage the tokens with which new appliances join. Run this on the first appliance.",
         subcommands = {TokenCommands.Create.class, TokenCommands.Revoke.class})
-final class TokenCommands extends CommandGroup {
+public final class TokenCommands extends CommandGroup {
     /** The option {@code --valid}. */
     static final class Validity {
         private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,5})([smh])");

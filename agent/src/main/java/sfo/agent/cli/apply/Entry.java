@@ -2,12 +2,12 @@ package sfo.agent.cli.apply;
 
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import sfo.agent.cli.render.Render;
 
 /** One object of a group file. It omits the values that are defaults. */
 final class Entry {
@@ -17,7 +17,7 @@ final class Entry {
 
     Entry put(String key, Object value) {
         if (!EMPTY.contains(value)) {
-            values.put(key, value instanceof Enum<?> constant ? word(constant) : value);
+            values.put(key, value instanceof Enum<?> constant ? Render.word(constant) : value);
         }
         return this;
     }
@@ -30,10 +30,6 @@ final class Entry {
 
     Entry putUnless(String key, Object value, Object standard) {
         return value.equals(standard) ? this : put(key, value);
-    }
-
-    static String word(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT);
     }
 
     /** Formats a size in the largest unit that divides it evenly. Returns an empty string for 0. */

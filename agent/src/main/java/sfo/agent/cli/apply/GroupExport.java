@@ -32,10 +32,6 @@ import sfo.protocol.model.Volume;
 public final class GroupExport {
     private GroupExport() {}
 
-    public static String hocon(Map<String, ?> entries) {
-        return Hocon.document(entries);
-    }
-
     public static Map<String, Object> of(GroupDefinition group) {
         Entry entry = new Entry()
                 .put("group", group.name())

@@ -8,12 +8,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Writes maps, lists and scalars as HOCON, with each object of a list on one line. */
-final class Hocon {
+public final class Hocon {
     private static final Pattern BARE = Pattern.compile("(?!true|false|null|include)[A-Za-z][A-Za-z0-9_-]*");
 
     private Hocon() {}
 
-    static String document(Map<String, ?> entries) {
+    public static String document(Map<String, ?> entries) {
         StringBuilder text = new StringBuilder();
         entries.forEach((key, value) -> {
             if (value instanceof List<?> list && !list.isEmpty() && list.get(0) instanceof Map) {

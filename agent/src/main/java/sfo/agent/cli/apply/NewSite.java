@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import picocli.CommandLine.Option;
 import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -228,7 +229,7 @@ public final class NewSite {
                 unplaced.add(
                         "--location " + volume.name() + (volume.dataset().isPresent() ? "=POOL/DATASET" : "=PATH"));
             }
-            return entry.put(Entry.word(volume.fileSystem()), location).values;
+            return entry.put(Render.word(volume.fileSystem()), location).values;
         }
         if (entry.values.remove("backing") != null || !volume.hasManagedMirror()) {
             chosen.stream()

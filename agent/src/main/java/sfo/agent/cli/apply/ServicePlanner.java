@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.Function;
 import sfo.agent.cli.apply.ApplyPlan.Action;
 import sfo.agent.cli.command.Sizes;
+import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.AutoRules;
 import sfo.config.load.Section;
 import sfo.protocol.model.AutoService;
@@ -90,7 +91,7 @@ record ServicePlanner(ApplyPlan plan) {
                 .filter(other -> !other.name().equals(name))
                 .toList();
         plan.draft = AutoRules.with(plan.draft.withServices(others), wanted);
-        Arguments create = new Arguments("auto create", plan.name, name).with(Entry.word(wanted.kind()), true);
+        Arguments create = new Arguments("auto create", plan.name, name).with(Render.word(wanted.kind()), true);
         entry.values.keySet().removeAll(Set.of("name", "kind", "disabled"));
         entry.values.forEach(create::with);
         create.with("no-secrets", !wanted.secrets().orElse(true));

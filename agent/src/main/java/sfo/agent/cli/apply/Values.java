@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
 import sfo.config.load.Section;
 import sfo.protocol.model.Invalid;
 
@@ -48,7 +49,7 @@ final class Values {
     }
 
     static <E extends Enum<E>> Function<String, E> constant(Class<E> type) {
-        String[] words = Stream.of(type.getEnumConstants()).map(Entry::word).toArray(String[]::new);
+        String[] words = Stream.of(type.getEnumConstants()).map(Render::word).toArray(String[]::new);
         return word(words).andThen(word -> Enum.valueOf(type, word.toUpperCase(Locale.ROOT)));
     }
 

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.agent.cli.apply.ApplyPlan.Action;
 import sfo.agent.cli.command.Sizes;
+import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.EngineRules;
 import sfo.agent.rules.definition.GrowthRules;
@@ -41,7 +42,7 @@ record VolumePlanner(ApplyPlan plan) {
                 .put(
                         "fs",
                         object.value("fs", Values.constant(Volume.FileSystem.class))
-                                .map(Entry::word)
+                                .map(Render::word)
                                 .orElse(""))
                 .put(
                         "engine",
@@ -67,7 +68,7 @@ record VolumePlanner(ApplyPlan plan) {
     private void change(Section object, Volume volume, Optional<Long> size, Entry options) {
         Map<String, Object> current = new HashMap<>(DEFAULTS);
         current.putAll(GroupExport.of(volume).values);
-        current.put("fs", Entry.word(volume.fileSystem()));
+        current.put("fs", Render.word(volume.fileSystem()));
         options.values.forEach((key, value) -> {
             if (!value.equals(current.get(key))) {
                 object.problem(

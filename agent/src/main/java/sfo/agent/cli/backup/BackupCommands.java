@@ -1,6 +1,7 @@
 package sfo.agent.cli.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Sets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -146,16 +147,12 @@ public final class BackupCommands extends CommandGroup {
         leaves("", older, before);
         leaves("", newer, after);
         Map<String, String> changes = new TreeMap<>();
-        before.forEach((path, value) -> {
-            if (!Objects.equals(value, after.get(path))) {
-                changes.put(path, value + " -> " + after.getOrDefault(path, "(nothing)"));
+        for (String path : Sets.union(before.keySet(), after.keySet())) {
+            if (!Objects.equals(before.get(path), after.get(path))) {
+                changes.put(
+                        path, before.getOrDefault(path, "(nothing)") + " -> " + after.getOrDefault(path, "(nothing)"));
             }
-        });
-        after.forEach((path, value) -> {
-            if (!before.containsKey(path)) {
-                changes.put(path, "(nothing) -> " + value);
-            }
-        });
+        }
         return changes;
     }
 

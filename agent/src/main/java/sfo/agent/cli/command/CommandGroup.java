@@ -1,20 +1,9 @@
 package sfo.agent.cli.command;
 
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** A command that only groups subcommands. If no subcommand is given, it lists them in a usage error. */
-public abstract class CommandGroup implements Runnable {
-    @Option(
-            names = {"-h", "--help"},
-            usageHelp = true,
-            description = "Show this help and exit.")
-    boolean help;
-
-    @Spec
-    CommandSpec spec = CommandSpec.create();
+public abstract class CommandGroup extends BareCommand implements Runnable {
 
     @Override
     public void run() {

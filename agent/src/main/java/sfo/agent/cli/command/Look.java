@@ -1,11 +1,16 @@
 package sfo.agent.cli.command;
 
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Parameters;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.StatusPage;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 
 /** Base class of read-only subcommands: renders a view, and prints only that view with {@code --json}. */
@@ -64,5 +69,29 @@ public abstract class Look extends Subcommand {
 
     private Optional<List<Views.BackupView>> backups() {
         return await(operations().backups().listPromptly());
+    }
+
+    /** Shows something of the group that its first argument names. */
+    public abstract static class AtGroup extends Look {
+        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
+        protected String group = "";
+    }
+
+    /** Prompts for the group if it is not given. */
+    public abstract static class AtOptionalGroup extends Look {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
+        protected @Nullable String group;
+    }
+
+    /** Shows all groups, unless one is given. */
+    public abstract static class AtGroups extends Look {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
+        protected @Nullable String group;
+
+        protected final <T> Map<String, T> byGroup(Function<GroupDefinition, T> part) {
+            Map<String, T> parts = new LinkedHashMap<>();
+            status(group).groups().forEach(view -> parts.put(view.definition().name(), part.apply(view.definition())));
+            return parts;
+        }
     }
 }

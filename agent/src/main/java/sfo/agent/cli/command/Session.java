@@ -202,12 +202,15 @@ public final class Session {
         if (!console.canAsk()) {
             throw new Usage("cannot prompt without a terminal; add -y to confirm: " + question);
         }
-        return ask(question, "no", typed -> {
-            return switch (typed.toLowerCase(java.util.Locale.ROOT)) {
-                case "y", "yes" -> true;
-                case "n", "no" -> false;
-                default -> throw new Invalid("answer", typed, "yes or no");
-            };
+        return askYesOrNo(question);
+    }
+
+    /** The default answer is no. */
+    public boolean askYesOrNo(String question) {
+        return ask(question, "no", typed -> switch (typed.toLowerCase(java.util.Locale.ROOT)) {
+            case "y", "yes" -> true;
+            case "n", "no" -> false;
+            default -> throw new Invalid("answer", typed, "yes or no");
         });
     }
 

@@ -1,16 +1,14 @@
 package sfo.agent.cli.command;
 
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import sfo.agent.cli.render.Render;
 import sfo.agent.operations.Operations;
 import sfo.protocol.control.Answer;
@@ -23,12 +21,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Volume;
 
 /** Base class of subcommands: common options and output of the result. An instance handles one request. */
-public abstract class Subcommand implements Callable<Integer> {
-    @Option(
-            names = {"-h", "--help"},
-            usageHelp = true,
-            description = "Show this help and exit.")
-    boolean help;
+public abstract class Subcommand extends BareCommand implements Callable<Integer> {
 
     @Option(names = "--json", description = "Print the result or error as one line of JSON.")
     public boolean json;
@@ -49,10 +42,6 @@ public abstract class Subcommand implements Callable<Integer> {
     @Nullable
     public Session session;
 
-    @Spec
-    @Nullable
-    CommandSpec own;
-
     /** Runs the command and returns its outcome. */
     protected abstract Answer run();
 
@@ -63,7 +52,7 @@ public abstract class Subcommand implements Callable<Integer> {
 
     @Override
     public final Integer call() {
-        session().started(Objects.requireNonNull(own).commandLine().getParseResult());
+        session().started(spec.commandLine().getParseResult());
         Answer answer = run();
         session().answered(answer);
         if (json) {
@@ -106,6 +95,10 @@ public abstract class Subcommand implements Callable<Integer> {
     /** Asks for confirmation unless {@code -y} was given. */
     protected final boolean confirmed(String question) {
         return session().confirmed(question, yes);
+    }
+
+    protected final Answer ifConfirmed(String question, Supplier<Answer> action) {
+        return confirmed(question) ? action.get() : Session.unchanged();
     }
 
     protected final int width() {
@@ -152,7 +145,7 @@ public abstract class Subcommand implements Callable<Integer> {
         if (given != null) {
             return sfo.protocol.model.Names.name("group", given);
         }
-        List<String> names = groups().stream().map(g -> g.definition().name()).toList();
+        List<String> names = groupNames();
         if (!session().console.canAsk()) {
             throw new Session.Usage("GROUP is missing: expected " + oneOf(names, "sfo group create"));
         }
@@ -164,20 +157,28 @@ public abstract class Subcommand implements Callable<Integer> {
         });
     }
 
-    protected final Optional<GroupDefinition> definition(String group) {
+    protected final List<GroupDefinition> definitions() {
+        return groups().stream().map(Views.GroupView::definition).toList();
+    }
+
+    protected final Optional<Views.GroupView> view(String group) {
         return groups().stream()
-                .map(Views.GroupView::definition)
-                .filter(d -> d.name().equals(group))
+                .filter(view -> view.definition().name().equals(group))
                 .findFirst();
+    }
+
+    protected final Optional<GroupDefinition> definition(String group) {
+        return view(group).map(Views.GroupView::definition);
+    }
+
+    private List<String> groupNames() {
+        return definitions().stream().map(GroupDefinition::name).toList();
     }
 
     /** @throws Invalid if this appliance knows no group of that name */
     public final GroupDefinition known(String group) {
         return definition(group)
-                .orElseThrow(() -> Invalid.notFound(
-                        "group",
-                        group,
-                        oneOf(groups().stream().map(g -> g.definition().name()).toList(), "sfo group create")));
+                .orElseThrow(() -> Invalid.notFound("group", group, oneOf(groupNames(), "sfo group create")));
     }
 
     /** Returns the given volume name or the group's only volume, and otherwise prompts. */

@@ -1,10 +1,8 @@
 package sfo.agent.cli.failover;
 
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.command.OnOptionalGroup;
 import sfo.agent.cli.render.Table;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Drill;
@@ -16,21 +14,18 @@ import sfo.protocol.control.Drill;
             "The drill mounts point-in-time copies of the replicas, starts the servers in a namespace without a network, reads every share and LUN, checks the file systems and removes everything again. It exits with 4 if a check fails."
         },
         footer = {"", "Examples:", "  sfo drill g1", "  sfo group set g1 --drill '0 3 * * 0'"})
-final class DrillCommand extends Subcommand {
-    @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
-    @Nullable
-    String name;
+public final class DrillCommand extends OnOptionalGroup {
 
     @Option(names = "--dry-run", description = "Check whether a drill can run, and show what it would leave untested.")
     boolean dryRun;
 
     @Override
     protected Answer run() {
-        String group = group(name);
+        String name = group(group);
         if (dryRun) {
-            return await(operations().drills().previewDrill(group));
+            return await(operations().drills().previewDrill(name));
         }
-        return follow("drill", group, news -> operations().drills().drill(group, operator(), news));
+        return follow("drill", name, news -> operations().drills().drill(name, operator(), news));
     }
 
     @Override

@@ -44,7 +44,7 @@ import sfo.protocol.model.Names;
             "  sfo failover --all --from a",
             "  sfo failover g1 -m 02:77:00:00:01:00"
         })
-final class FailoverCommand extends RecoveryCommands.OnGroup {
+public final class FailoverCommand extends RecoveryCommands.OnGroup {
     @Option(
             names = "--from",
             paramLabel = "APPLIANCE",
@@ -134,22 +134,18 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
                     "no group is active on " + (from == null ? "another appliance" : from) + "; run: sfo status",
                     List.of());
         }
-        List<Answer> answers = new ArrayList<>();
-        there.forEach(g -> answers.add(one(g.definition().name())));
         ExitCode worst = ExitCode.DONE;
         List<sfo.protocol.model.Reason> reasons = new ArrayList<>();
-        StringBuilder text = new StringBuilder();
-        for (int i = 0; i < answers.size(); i++) {
-            Answer answer = answers.get(i);
+        List<String> lines = new ArrayList<>();
+        List<Object> bodies = new ArrayList<>();
+        for (Views.GroupView view : there) {
+            Answer answer = one(view.definition().name());
             worst = severity(answer.exit()) > severity(worst) ? answer.exit() : worst;
             reasons.addAll(answer.reasons());
-            text.append(i == 0 ? "" : "\n")
-                    .append(there.get(i).definition().name())
-                    .append(": ")
-                    .append(answer.text());
+            lines.add(view.definition().name() + ": " + answer.text());
+            answer.body().ifPresent(bodies::add);
         }
-        List<Object> bodies = answers.stream().flatMap(a -> a.body().stream()).toList();
-        return new Answer(worst, text.toString(), reasons, Optional.of(bodies));
+        return new Answer(worst, String.join("\n", lines), reasons, Optional.of(List.copyOf(bodies)));
     }
 
     /** Ranks outcomes by urgency. */

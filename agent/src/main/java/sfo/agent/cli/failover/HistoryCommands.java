@@ -1,18 +1,17 @@
 package sfo.agent.cli.failover;
 
-import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.render.OperationTables;
+import sfo.agent.cli.render.Render;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.Views;
 import sfo.protocol.model.Names;
 
 /** The subcommands that show past operations: history and checkpoint. */
-final class HistoryCommands {
+public final class HistoryCommands {
     private HistoryCommands() {}
 
     @Command(
@@ -20,10 +19,7 @@ final class HistoryCommands {
             description =
                     "List past operations and changes, newest first, with user, reason and outcome. -v adds steps and evidence.",
             footer = {"", "Examples:", "  sfo history", "  sfo history g1 -v"})
-    static final class History extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
-        @Nullable
-        String group;
+    public static final class History extends Look.AtGroups {
 
         @Override
         protected Answer run() {
@@ -33,7 +29,7 @@ final class HistoryCommands {
 
         @Override
         protected String render(Object body) {
-            return OperationTables.history((List<?>) body, verbose, width());
+            return OperationTables.history(Render.all(Views.SagaView.class, body), verbose, width());
         }
     }
 
@@ -41,7 +37,7 @@ final class HistoryCommands {
             name = "checkpoint",
             description = "Inspect the host state that was recorded before a failover.",
             subcommands = CheckpointShow.class)
-    static final class Checkpoint extends CommandGroup {}
+    public static final class Checkpoint extends CommandGroup {}
 
     @Command(
             name = "show",
@@ -50,10 +46,7 @@ final class HistoryCommands {
                 "A rollback or an undo restores this state."
             },
             footer = {"", "Example: sfo checkpoint show g1"})
-    static final class CheckpointShow extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
-        @Nullable
-        String group;
+    static final class CheckpointShow extends Look.AtOptionalGroup {
 
         @Override
         protected Answer run() {

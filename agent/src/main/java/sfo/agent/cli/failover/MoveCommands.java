@@ -13,7 +13,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 
 /** The subcommands for planned work: move, adopt and maintenance. */
-final class MoveCommands {
+public final class MoveCommands {
     private MoveCommands() {}
 
     @Command(
@@ -32,7 +32,7 @@ final class MoveCommands {
                 "  sfo move g1 --to b --dry-run",
                 "  sfo move g1 --to b --reason \"kernel update on a\""
             })
-    static final class Move extends RecoveryCommands.OnGroup {
+    public static final class Move extends RecoveryCommands.OnGroup {
         @Option(
                 names = "--to",
                 paramLabel = "APPLIANCE",
@@ -97,7 +97,7 @@ final class MoveCommands {
                         + " may be down."
             },
             footer = {"", "Example: sfo adopt g1"})
-    static final class Adopt extends RecoveryCommands.OnGroup {
+    public static final class Adopt extends RecoveryCommands.OnGroup {
         @Option(names = "--dry-run", description = "Run the checks without making changes.")
         boolean dryRun;
 
@@ -115,7 +115,7 @@ final class MoveCommands {
                 "The state survives restarts. Ending it moves no group back."
             },
             footer = {"", "Examples:", "  sfo maintenance on a --reason \"kernel update\"", "  sfo maintenance off a"})
-    static final class Maintenance extends Subcommand {
+    public static final class Maintenance extends Subcommand {
         @Parameters(index = "0", paramLabel = "on|off", description = "Whether to start or end the maintenance.")
         String state = "";
 

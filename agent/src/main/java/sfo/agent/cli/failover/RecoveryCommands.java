@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.OnOptionalGroup;
 import sfo.agent.cli.command.Overrides;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
@@ -19,7 +19,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 
 /** The subcommands that accompany a failover: check, plan, undo, resume and resolve. */
-final class RecoveryCommands {
+public final class RecoveryCommands {
     private RecoveryCommands() {}
 
     /** The {@code --skip} option of failover and resume. */
@@ -36,10 +36,7 @@ final class RecoveryCommands {
         }
     }
 
-    abstract static class OnGroup extends Subcommand {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
-        @Nullable
-        String group;
+    abstract static class OnGroup extends OnOptionalGroup {
 
         @Override
         protected String render(Object body) {
@@ -62,7 +59,7 @@ final class RecoveryCommands {
                 "Makes no changes. Exits with 0 only if a failover would proceed without unexpected data loss."
             },
             footer = {"", "Example: sfo check g1"})
-    static final class Check extends OnGroup {
+    public static final class Check extends OnGroup {
         @Override
         protected Answer run() {
             Answer answer = await(operations().failovers().check(group(group)));
@@ -81,7 +78,7 @@ final class RecoveryCommands {
                 "Makes no changes. \"sfo failover GROUP --plan HASH\" runs exactly this plan or is refused."
             },
             footer = {"", "Examples:", "  sfo plan g1", "  sfo plan g1 --undo"})
-    static final class PlanVerb extends OnGroup {
+    public static final class PlanVerb extends OnGroup {
         @Option(names = "--undo", description = "Show the steps of an undo instead.")
         boolean undo;
 
@@ -105,7 +102,7 @@ final class RecoveryCommands {
                         + " appliance serves the group again."
             },
             footer = {"", "Examples:", "  sfo plan g1 --undo", "  sfo undo g1"})
-    static final class Undo extends OnGroup {
+    public static final class Undo extends OnGroup {
         @Option(
                 names = "--accept-loss",
                 description =
@@ -148,7 +145,7 @@ final class RecoveryCommands {
                 "A file system with errors is repaired first, which can take hours and remove damaged files."
             },
             footer = {"", "Example: sfo resume g1 --reason \"b is off for repair\""})
-    static final class Resume extends OnGroup {
+    public static final class Resume extends OnGroup {
         @Mixin
         Skip skip = new Skip();
 
@@ -197,7 +194,7 @@ final class RecoveryCommands {
                 "Acknowledges an override, which clears its warning."
             },
             footer = {"", "Example: sfo resolve g1 --reason \"unmounted by hand\""})
-    static final class Resolve extends OnGroup {
+    public static final class Resolve extends OnGroup {
         @Override
         protected Answer run() {
             return await(operations().failovers().resolve(group(group), operator()));

@@ -13,6 +13,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.OnOptionalGroup;
 import sfo.agent.cli.command.Overrides;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
@@ -130,31 +132,11 @@ public final class GroupCommands extends CommandGroup {
             name = "show",
             description = "Show a group's state, members, interfaces, volumes, shares, backups and problems.",
             footer = {"", "Example: sfo group show g1 -v"})
-    static final class Show extends Subcommand {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
-        @Nullable
-        String name;
+    static final class Show extends Look.AtOptionalGroup {
 
         @Override
         protected Answer run() {
-            String group = group(name);
-            GroupDefinition definition = known(group);
-            return Answer.done(
-                    "",
-                    groups().stream()
-                            .filter(g -> g.definition().name().equals(definition.name()))
-                            .findFirst()
-                            .orElseThrow());
-        }
-
-        @Override
-        protected String render(Object body) {
-            return Render.groupFully((Views.GroupView) body, session().now(), width());
-        }
-
-        @Override
-        protected boolean onlyBody() {
-            return true;
+            return Answer.done("", view(known(group(group)).name()).orElseThrow());
         }
     }
 
@@ -188,13 +170,9 @@ public final class GroupCommands extends CommandGroup {
                 "  sfo group set g1 --kernel nfs",
                 "  sfo group set g1 --no-pattern 'drbd:web-*'"
             })
-    static final class SetVerb extends Subcommand {
+    static final class SetVerb extends OnOptionalGroup {
         private static final String SETTINGS =
                 Stream.of(GroupSetting.values()).map(GroupSetting::option).collect(Collectors.joining(", "));
-
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
-        @Nullable
-        String name;
 
         @Option(
                 names = {"-m", "--mac"},
@@ -277,7 +255,7 @@ public final class GroupCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            GroupDefinition group = known(group(name));
+            GroupDefinition group = known(group(this.group));
             boolean quorum = lease != null || !more.isEmpty() || !fewer.isEmpty() || tiebreaker.isGiven();
             if (override != null && !quorum) {
                 throw new Session.Usage("--override requires --lease, --tiebreaker, --witness or --no-witness");
@@ -355,8 +333,7 @@ public final class GroupCommands extends CommandGroup {
         }
 
         private Answer changeTerms(GroupDefinition group, boolean automatic) {
-            List<String> known = new ArrayList<>(operations().appliance().appliances());
-            known.addAll(operations().appliance().witnesses());
+            List<String> known = operations().appliance().appliancesAndWitnesses();
             Requests.TermsChange change = new Requests.TermsChange(
                     group.name(),
                     lease == null ? Optional.empty() : Optional.of(GroupWizard.leaseOrOff(lease)),
@@ -406,10 +383,9 @@ public final class GroupCommands extends CommandGroup {
             MacChoice choice = GroupDraft.mac(given, group.name(), chosen.slot(), group.members());
             String question = "Change the MAC address of " + group.name() + " " + slot + " to "
                     + choice.mac().map(Mac::value).orElse("each member's own") + "?";
-            if (!confirmed(question)) {
-                return Session.unchanged();
-            }
-            return await(operations().groups().setMac(group.name(), chosen.slot(), choice, operator()));
+            return ifConfirmed(
+                    question,
+                    () -> await(operations().groups().setMac(group.name(), chosen.slot(), choice, operator())));
         }
 
         private String askedMac(FailoverInterface chosen) {
@@ -431,26 +407,22 @@ public final class GroupCommands extends CommandGroup {
                 "A group that still has volumes is refused. Remove them first with sfo cdp destroy."
             },
             footer = {"", "Example: sfo group destroy g1"})
-    static final class Destroy extends Subcommand {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
-        @Nullable
-        String name;
+    static final class Destroy extends OnOptionalGroup {
 
         @Override
         protected Answer run() {
-            GroupDefinition group = known(group(name));
+            GroupDefinition group = known(group(this.group));
             String question = "Destroy group " + group.name() + " (shares: "
                     + group.shares().size() + ", iSCSI targets: "
                     + group.targets().size()
                     + ", auto-services: " + group.services().size()
                     + ")? Its failover addresses will stop answering.";
-            if (!confirmed(question)) {
-                return Session.unchanged();
-            }
-            return follow(
-                    "group removal",
-                    group.name(),
-                    news -> operations().groups().destroyGroup(group.name(), operator(), news));
+            return ifConfirmed(
+                    question,
+                    () -> follow(
+                            "group removal",
+                            group.name(),
+                            news -> operations().groups().destroyGroup(group.name(), operator(), news)));
         }
     }
 }

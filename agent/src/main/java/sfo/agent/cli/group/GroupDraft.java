@@ -99,13 +99,11 @@ public record GroupDraft(
     private void checkSlot(FailoverInterface slot, List<String> broken) {
         for (String member : members) {
             if (!slot.nics().containsKey(member)) {
-                broken.add("NIC of " + member + " for " + slot.slot() + ": expected " + option(slot, "nic") + " "
+                broken.add("NIC of " + member + " for " + slot.slot() + ": expected " + option(slot.slot(), "nic") + " "
                         + member + "=DEVICE");
             }
         }
-        slot.nics().forEach((member, nic) -> {
-            check(broken, () -> nic(member, nic));
-        });
+        slot.nics().forEach((member, nic) -> check(broken, () -> nic(member, nic)));
         slot.addresses().forEach(address -> {
             check(broken, () -> address(address));
             owner(address.address())
@@ -120,7 +118,7 @@ public record GroupDraft(
             if (family.size() > 1) {
                 broken.add("gateways \"" + String.join(" ", family) + "\" of " + slot.slot()
                         + ": expected at most one IPv4 and one IPv6 gateway; add other routes with "
-                        + option(slot, "route"));
+                        + option(slot.slot(), "route"));
             }
         }
         slot.gateways().forEach(gateway -> check(broken, () -> gateway(gateway, slot.addresses())));
@@ -155,8 +153,8 @@ public record GroupDraft(
         }
     }
 
-    private static String option(FailoverInterface slot, String what) {
-        return slot.slot().equals("fo0") ? "--" + what : "--" + slot.slot() + "-" + what;
+    static String option(String slot, String what) {
+        return slot.equals("fo0") ? "--" + what : "--" + slot + "-" + what;
     }
 
     private static void check(List<String> broken, Runnable rule) {
@@ -315,17 +313,6 @@ public record GroupDraft(
     }
 
     private static boolean within(InetAddress address, Cidr network) {
-        byte[] one = address.getAddress();
-        byte[] other = network.address().getAddress();
-        if (one.length != other.length) {
-            return false;
-        }
-        for (int bit = 0; bit < network.prefix(); bit++) {
-            int shift = 7 - bit % 8;
-            if ((((one[bit / 8] ^ other[bit / 8]) >> shift) & 1) != 0) {
-                return false;
-            }
-        }
-        return true;
+        return network.contains(new Cidr(address, 8 * address.getAddress().length));
     }
 }

@@ -4,7 +4,6 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -30,11 +29,7 @@ final class GroupWizard {
             @Nullable String mask,
             @Nullable List<String> gateways,
             List<String> routes,
-            @Nullable String mac) {
-        String option(String what) {
-            return name.equals("fo0") ? "--" + what : "--" + name + "-" + what;
-        }
-    }
+            @Nullable String mac) {}
 
     /**
      * Matches the separator in "ADDRESS MASK". It does not match the space between two addresses, because no host
@@ -81,18 +76,10 @@ final class GroupWizard {
     }
 
     private Map<InetAddress, String> taken(String name) {
-        Map<InetAddress, String> taken = new LinkedHashMap<>();
-        for (Views.GroupView group :
-                session.await(session.operations().appliance().status()).groups()) {
-            if (!group.definition().name().equals(name)) {
-                for (FailoverInterface slot : group.definition().interfaces()) {
-                    slot.addresses()
-                            .forEach(a ->
-                                    taken.put(a.address(), group.definition().name()));
-                }
-            }
-        }
-        return taken;
+        List<Views.GroupView> groups =
+                session.await(session.operations().appliance().status()).groups();
+        return GroupDraft.taken(
+                name, groups.stream().map(Views.GroupView::definition).toList());
     }
 
     private void refuseIfMissing(@Nullable String name, GroupForm form) {
@@ -121,13 +108,7 @@ final class GroupWizard {
     /** Offers a second interface only if the first one needed prompts. */
     private boolean wantsSecond(GroupForm form) {
         return (form.nics.isEmpty() || form.addresses.isEmpty())
-                && session.ask("add a second failover interface? (yes or no)", "no", answer -> {
-                    return switch (answer.toLowerCase(Locale.ROOT)) {
-                        case "y", "yes" -> true;
-                        case "n", "no" -> false;
-                        default -> throw new Invalid("answer", answer, "yes or no");
-                    };
-                });
+                && session.askYesOrNo("add a second failover interface? (yes or no)");
     }
 
     private Terms terms(GroupForm form) {
@@ -143,8 +124,7 @@ final class GroupWizard {
     /** Prompts for witnesses only if a witness-only appliance exists. */
     private List<String> witnesses(GroupForm form, boolean led) {
         List<String> onlyVote = session.operations().appliance().witnesses();
-        List<String> known = new ArrayList<>(session.operations().appliance().appliances());
-        known.addAll(onlyVote);
+        List<String> known = session.operations().appliance().appliancesAndWitnesses();
         if (!form.witnesses.isEmpty() || !led || onlyVote.isEmpty()) {
             return GroupDraft.witnesses(form.witnesses, known);
         }
@@ -263,7 +243,10 @@ final class GroupWizard {
             return slot.mask();
         }
         if (!canAsk) {
-            throw new Invalid("address", address, "a prefix, such as " + address + "/24, or " + slot.option("mask"));
+            throw new Invalid(
+                    "address",
+                    address,
+                    "a prefix, such as " + address + "/24, or " + GroupDraft.option(slot.name(), "mask"));
         }
         Cidr.literal("address", address);
         return askMask(address);
@@ -288,11 +271,9 @@ final class GroupWizard {
             if (text.equals("none")) {
                 return List.of();
             }
-            List<InetAddress> gateways = new ArrayList<>();
-            for (String one : split(text)) {
-                gateways.add(GroupDraft.gateway(Cidr.literal("gateway", one), addresses));
-            }
-            return gateways;
+            return split(text).stream()
+                    .map(one -> GroupDraft.gateway(Cidr.literal("gateway", one), addresses))
+                    .toList();
         });
     }
 
@@ -302,7 +283,8 @@ final class GroupWizard {
         }
         boolean bare = slot.mac() != null;
         if (bare && !canAsk) {
-            throw new Session.Usage(slot.option("mac") + " requires a value: expected a MAC address, auto or none");
+            throw new Session.Usage(
+                    GroupDraft.option(slot.name(), "mac") + " requires a value: expected a MAC address, auto or none");
         }
         if (!bare && (!askAll || !slot.addresses().isEmpty())) {
             return "auto";

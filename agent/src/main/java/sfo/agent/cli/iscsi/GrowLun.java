@@ -5,7 +5,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import sfo.agent.cli.command.DryRun;
-import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.rules.definition.GrowthRules;
 import sfo.protocol.control.Answer;
@@ -37,8 +36,8 @@ final class GrowLun extends OnLun {
                     List.of(GrowthRules.lun(grown, name, number)),
                     plan + "." + effects);
         }
-        return confirmed(plan + "?" + effects)
-                ? await(operations().growth().growLun(group, name, number, bytes, operator()))
-                : Session.unchanged();
+        return ifConfirmed(
+                plan + "?" + effects,
+                () -> await(operations().growth().growLun(group, name, number, bytes, operator())));
     }
 }

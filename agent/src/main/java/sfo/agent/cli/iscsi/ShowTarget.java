@@ -14,9 +14,7 @@ import sfo.protocol.model.IscsiTarget;
         name = "show",
         description = "Show an iSCSI target, its LUNs and, on the active appliance, the initiators that are logged in.",
         footer = {"", "Example: sfo target show g1 vm"})
-final class ShowTarget extends Look {
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
+final class ShowTarget extends Look.AtGroup {
 
     @Parameters(index = "1", paramLabel = "NAME", description = "The name of the target.")
     String name = "";

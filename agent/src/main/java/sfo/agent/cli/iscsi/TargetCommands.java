@@ -1,7 +1,6 @@
 package sfo.agent.cli.iscsi;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,7 +18,6 @@ import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.cli.command.Subcommand;
-import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.rules.definition.GrowthRules;
@@ -28,7 +26,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.NewLun;
-import sfo.protocol.control.Views;
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -206,11 +204,7 @@ public final class TargetCommands extends CommandGroup {
         }
 
         private Answer preview(GroupDefinition definition, Requests.NewTarget asked) {
-            IscsiTarget target = TargetRules.made(
-                    definition,
-                    asked,
-                    TargetOperations::newSerial,
-                    groups().stream().map(Views.GroupView::definition).toList());
+            IscsiTarget target = TargetRules.made(definition, asked, TargetOperations::newSerial, definitions());
             return preview(now -> TargetRules.with(now, target), target.luns(), describe("Create", target));
         }
 
@@ -229,18 +223,11 @@ public final class TargetCommands extends CommandGroup {
             name = "list",
             description = "List iSCSI targets and their LUNs.",
             footer = {"", "Example: sfo target list g1"})
-    static final class ListVerb extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
-        @Nullable
-        String group;
+    static final class ListVerb extends Look.AtGroups {
 
         @Override
         protected Answer run() {
-            Map<String, List<IscsiTarget>> targets = new LinkedHashMap<>();
-            for (Views.GroupView view : status(group).groups()) {
-                targets.put(view.definition().name(), view.definition().targets());
-            }
-            return Answer.done("", targets);
+            return Answer.done("", byGroup(GroupDefinition::targets));
         }
 
         @Override
@@ -265,7 +252,7 @@ public final class TargetCommands extends CommandGroup {
                         group,
                         target.name(),
                         String.valueOf(lun.number()),
-                        MirrorTable.size(lun.bytes()),
+                        ByteSizes.format(lun.bytes()),
                         lun.volume() + "/" + lun.path(),
                         lun.serial(),
                         known);
@@ -413,10 +400,9 @@ public final class TargetCommands extends CommandGroup {
                         now -> TargetRules.without(now, name),
                         "Remove target " + name + ". Its initiators lose access at once. The LUN files are kept.");
             }
-            if (!confirmed("Remove target " + name + " from group " + group + "?")) {
-                return Session.unchanged();
-            }
-            return await(operations().targets().destroyTarget(group, name, operator()));
+            return ifConfirmed(
+                    "Remove target " + name + " from group " + group + "?",
+                    () -> await(operations().targets().destroyTarget(group, name, operator())));
         }
     }
 }

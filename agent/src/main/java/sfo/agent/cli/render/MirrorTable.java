@@ -2,7 +2,6 @@ package sfo.agent.cli.render;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import sfo.agent.rules.alert.Observation;
@@ -58,20 +57,19 @@ public final class MirrorTable {
                 .toList();
     }
 
-    public static String text(List<?> rows, boolean verbose, Instant now, int width) {
+    public static String text(List<Row> rows, boolean verbose, Instant now, int width) {
         if (rows.isEmpty()) {
             return "";
         }
         Table table = new Table("").row("VOLUME", "SIZE", "FS", "MODE", "LINK LOSS", "STATE");
-        for (Object one : rows) {
-            Row row = (Row) one;
+        for (Row row : rows) {
             Volume volume = row.volume();
             table.row(
                     row.name(),
                     size(volume),
-                    lower(volume.fileSystem()),
+                    Render.word(volume.fileSystem()),
                     volume.mode() == Volume.Mode.SYNCHRONOUS ? "sync" : "async",
-                    lower(volume.onLinkLoss()),
+                    Render.word(volume.onLinkLoss()),
                     (row.states().isEmpty()
                                     ? "unknown"
                                     : String.join(
@@ -92,13 +90,12 @@ public final class MirrorTable {
 
     private static String usage(Usage usage) {
         return (long) (100.0 * usage.usedBytes() / Math.max(1, usage.totalBytes())) + "% used, "
-                + size(usage.totalBytes() - usage.usedBytes()) + " free";
+                + ByteSizes.format(usage.totalBytes() - usage.usedBytes()) + " free";
     }
 
-    private static String backings(List<?> rows, int width) {
+    private static String backings(List<Row> rows, int width) {
         Table table = new Table("").row("VOLUME", "PORT", "MEMBER", "BACKING");
-        for (Object one : rows) {
-            Row row = (Row) one;
+        for (Row row : rows) {
             row.volume()
                     .backing()
                     .forEach((member, path) -> table.row(
@@ -134,12 +131,13 @@ public final class MirrorTable {
             case FAILED -> "failed";
             case NEW -> "never synchronized";
         };
-        StringBuilder text = new StringBuilder(lower(state.role())).append(", ").append(sync);
+        StringBuilder text =
+                new StringBuilder(Render.word(state.role())).append(", ").append(sync);
         state.since().ifPresent(since -> text.append(" for ").append(Render.age(since, now)));
         if (state.resync().isPresent()) {
             text.append(", ").append(ResyncBar.amount(state.resync().get()));
         } else if (state.bytesBehind() > 0) {
-            text.append(", ").append(size(state.bytesBehind())).append(" behind");
+            text.append(", ").append(ByteSizes.format(state.bytesBehind())).append(" behind");
         }
         return text + detail(state, verbose);
     }
@@ -155,17 +153,8 @@ public final class MirrorTable {
         return detail.isEmpty() ? "" : " (" + detail + ")";
     }
 
-    private static String lower(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
-    }
-
     /** Formats the volume's size. A volume that is replicated by snapshots has no size of its own. */
     static String size(Volume volume) {
-        return volume.bySnapshots() ? "pool-sized" : size(volume.bytes());
-    }
-
-    /** Formats a size in powers of 1024, such as {@code 100G} or {@code 1.5T}. */
-    public static String size(long bytes) {
-        return ByteSizes.format(bytes);
+        return volume.bySnapshots() ? "pool-sized" : ByteSizes.format(volume.bytes());
     }
 }

@@ -1,5 +1,6 @@
 package sfo.agent.cli.render;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -51,9 +52,7 @@ public final class OperationTables {
         Table table = new Table("").row("PHASE", "STEP ON " + plan.appliance());
         for (Step step : plan.steps().reversed()) {
             if (!step.resource().isProof()) {
-                table.row(
-                        step.phase().name().toLowerCase(Locale.ROOT),
-                        step.resource().reversal());
+                table.row(Render.word(step.phase()), step.resource().reversal());
                 table.note(verbose ? "id: " + step.id() : "");
             }
         }
@@ -66,7 +65,7 @@ public final class OperationTables {
         for (Step step : plan.steps()) {
             table.row(
                     String.valueOf(ids.indexOf(step.id()) + 1),
-                    step.phase().name().toLowerCase(Locale.ROOT),
+                    Render.word(step.phase()),
                     ranges(step.after().stream()
                             .map(id -> ids.indexOf(id) + 1)
                             .sorted()
@@ -114,20 +113,19 @@ public final class OperationTables {
         return table.text(width);
     }
 
-    public static String history(List<?> sagas, boolean verbose, int width) {
+    public static String history(List<Views.SagaView> sagas, boolean verbose, int width) {
         if (sagas.isEmpty()) {
             return "";
         }
         Table table = new Table("").row("STARTED", "GROUP", "OPERATION", "STATE", "DURATION");
         StringBuilder details = new StringBuilder();
-        for (Object one : sagas) {
-            Views.SagaView saga = (Views.SagaView) one;
+        for (Views.SagaView saga : sagas) {
             table.row(
                     saga.started().toString().replaceAll("\\.\\d+", ""),
                     saga.group(),
                     saga.kind(),
                     saga.state(),
-                    Render.lasted(saga).map(Render::millis).orElse("-"));
+                    saga.duration().map(Duration::toMillis).map(Render::millis).orElse("-"));
             table.note((saga.appliance().isEmpty() ? "" : "on " + saga.appliance() + ", ") + "by " + saga.operator()
                     + (saga.reason().isEmpty() ? "" : ": " + saga.reason()));
             if (verbose
@@ -144,7 +142,7 @@ public final class OperationTables {
         Table table = new Table("  ");
         for (Views.StepView step : saga.steps()) {
             table.row(
-                    step.phase().name().toLowerCase(Locale.ROOT),
+                    Render.word(step.phase()),
                     step.state(),
                     step.millis() + " ms",
                     step.title() + (step.detail().isEmpty() ? "" : " (" + step.detail() + ")"));

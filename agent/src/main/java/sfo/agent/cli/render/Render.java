@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import sfo.agent.rules.definition.GroupSetting;
@@ -23,7 +22,6 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Nic;
-import sfo.protocol.model.Reason;
 import sfo.protocol.model.Terms;
 
 /** Renders views as text. Every method is a pure function of the view, the time and the terminal's width. */
@@ -80,7 +78,7 @@ public final class Render {
             table.row("replica", mirror.volume() + ": " + MirrorTable.stateWithBar(mirror, false, now));
         }
         return "Group " + view.definition().name() + ": " + state(view) + "\n" + table.text(width)
-                + reasons(view.reasons(), width);
+                + Findings.report(view.reasons(), width);
     }
 
     private static Table definition(Table table, GroupDefinition group) {
@@ -130,8 +128,7 @@ public final class Render {
                     String.join(
                             ", ",
                             group.shares().stream()
-                                    .map(s -> s.name() + " ("
-                                            + s.protocol().name().toLowerCase(Locale.ROOT) + ")")
+                                    .map(s -> s.name() + " (" + word(s.protocol()) + ")")
                                     .toList()));
         }
         group.targets()
@@ -141,7 +138,7 @@ public final class Render {
                                 + (t.luns().size() == 1 ? "1 LUN" : t.luns().size() + " LUNs")));
         group.services()
                 .forEach(s -> table.row(
-                        "auto-" + s.kind().name().toLowerCase(Locale.ROOT),
+                        "auto-" + word(s.kind()),
                         s.name() + " of " + s.volume() + ", " + s.schedule() + " " + s.zone()
                                 + (s.enabled() ? "" : ", disabled")));
         return table;
@@ -186,11 +183,6 @@ public final class Render {
         return String.join(", ", texts);
     }
 
-    /** Each reason with its code and remedy. */
-    static String reasons(List<Reason> reasons, int width) {
-        return Findings.report(reasons, width);
-    }
-
     static String state(Views.GroupView group) {
         return group.moved() ? "MOVED" : group.state().name();
     }
@@ -200,7 +192,7 @@ public final class Render {
             return Findings.error(answer, width);
         }
         String text = answer.text().isEmpty() ? "" : String.join("\n", Table.wrap(answer.text(), width, width)) + "\n";
-        return text + reasons(answer.reasons(), width);
+        return text + Findings.report(answer.reasons(), width);
     }
 
     /** A line for each step. */
@@ -267,7 +259,8 @@ public final class Render {
         return millis < 1000 ? millis + " ms" : String.format(Locale.ROOT, "%.2f s", millis / 1000.0);
     }
 
-    static Optional<Long> lasted(Views.SagaView saga) {
-        return saga.duration().map(Duration::toMillis);
+    /** An enum constant as commands and files spell it. */
+    public static String word(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
     }
 }

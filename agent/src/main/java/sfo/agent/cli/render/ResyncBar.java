@@ -1,5 +1,6 @@
 package sfo.agent.cli.render;
 
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.ResyncProgress;
 
 /** Renders the progress of a resync in ASCII, for any terminal and for logs. */
@@ -15,7 +16,7 @@ final class ResyncBar {
         return "[" + "#".repeat(filled) + "-".repeat(CELLS - filled) + "] " + percent + "%, "
                 + resync.timeLeft()
                         .map(left ->
-                                MirrorTable.size(resync.bytesPerSecond()) + "/s, " + Render.duration(left) + " left")
+                                ByteSizes.format(resync.bytesPerSecond()) + "/s, " + Render.duration(left) + " left")
                         .orElse("time left unknown");
     }
 
@@ -23,7 +24,7 @@ final class ResyncBar {
     static String amount(ResyncProgress resync) {
         return resync.totalBytes() == 0
                 ? resync.phase()
-                : resync.phase() + " " + MirrorTable.size(resync.doneBytes()) + " of "
-                        + MirrorTable.size(resync.totalBytes());
+                : resync.phase() + " " + ByteSizes.format(resync.doneBytes()) + " of "
+                        + ByteSizes.format(resync.totalBytes());
     }
 }

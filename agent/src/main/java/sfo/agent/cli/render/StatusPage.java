@@ -188,8 +188,8 @@ public record StatusPage(
         return Stream.concat(
                         group
                                 .drill()
-                                .map(drill -> drill.outcome().name().toLowerCase(Locale.ROOT) + " "
-                                        + Render.age(drill.started(), now) + " ago")
+                                .map(drill ->
+                                        Render.word(drill.outcome()) + " " + Render.age(drill.started(), now) + " ago")
                                 .stream(),
                         group
                                 .definition()

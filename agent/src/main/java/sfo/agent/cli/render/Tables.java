@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.ByteSizes;
 
 /** Renders members, NICs, config backups and plugins as tables. */
 public final class Tables {
@@ -57,7 +58,7 @@ public final class Tables {
                     String.valueOf(backup.sequence()),
                     backup.keptBy(),
                     Render.age(backup.made(), now),
-                    MirrorTable.size(backup.bytes()),
+                    ByteSizes.format(backup.bytes()),
                     backup.sha256().substring(0, Math.min(12, backup.sha256().length())),
                     backup.good() ? "yes" : "NO: " + backup.detail());
         }

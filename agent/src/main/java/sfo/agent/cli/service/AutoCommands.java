@@ -5,9 +5,10 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,7 +21,6 @@ import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.cli.command.Subcommand;
-import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.definition.AutoRules;
@@ -34,6 +34,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Retention;
 import sfo.protocol.model.AutoService.Selection;
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
@@ -54,7 +55,7 @@ import sfo.protocol.model.ServiceRun;
             AutoCommands.Disable.class,
             AutoCommands.Destroy.class
         })
-final class AutoCommands extends CommandGroup {
+public final class AutoCommands extends CommandGroup {
     /** The options that select the kind of service. */
     static final class Kinds {
         @Option(
@@ -85,20 +86,10 @@ final class AutoCommands extends CommandGroup {
         boolean tier;
 
         List<Kind> chosen() {
-            List<Kind> kinds = new ArrayList<>();
-            if (snap) {
-                kinds.add(Kind.SNAP);
-            }
-            if (scrub) {
-                kinds.add(Kind.SCRUB);
-            }
-            if (sync) {
-                kinds.add(Kind.SYNC);
-            }
-            if (tier) {
-                kinds.add(Kind.TIER);
-            }
-            return kinds;
+            Map<Kind, Boolean> given = Map.of(Kind.SNAP, snap, Kind.SCRUB, scrub, Kind.SYNC, sync, Kind.TIER, tier);
+            return Stream.of(Kind.values())
+                    .filter(kind -> given.getOrDefault(kind, false))
+                    .toList();
         }
     }
 
@@ -186,6 +177,11 @@ final class AutoCommands extends CommandGroup {
             }
             return fitting.get(0);
         }
+    }
+
+    abstract static class WithDryRun extends OnService {
+        @Mixin
+        DryRun dryRun = new DryRun();
 
         final Answer preview(String verb, String effects) {
             ServiceView view = found();
@@ -366,7 +362,8 @@ final class AutoCommands extends CommandGroup {
     }
 
     private static String describe(AutoService service) {
-        return "auto-service " + service.name() + " (" + word(service.kind()) + " of volume " + service.volume() + ")";
+        return "auto-service " + service.name() + " (" + Render.word(service.kind()) + " of volume " + service.volume()
+                + ")";
     }
 
     private static Optional<String> keepsDeleted(AutoService service) {
@@ -383,9 +380,7 @@ final class AutoCommands extends CommandGroup {
                 "--keep and --keep-days replace both limits."
             },
             footer = {"", "Example: sfo auto set g1 offsite --keep-deleted 30 --secrets"})
-    static final class Change extends OnService {
-        @Mixin
-        DryRun dryRun = new DryRun();
+    static final class Change extends WithDryRun {
 
         @Option(names = "--at", paramLabel = "CRON", description = "The new schedule, in the service's time zone.")
         @Nullable
@@ -449,10 +444,7 @@ final class AutoCommands extends CommandGroup {
             name = "list",
             description = "List auto-services with their next run time and last result.",
             footer = {"", "Examples:", "  sfo auto list", "  sfo auto list g1 --snap"})
-    static final class ListVerb extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
-        @Nullable
-        String group;
+    static final class ListVerb extends Look.AtGroups {
 
         @Mixin
         Kinds kinds = new Kinds();
@@ -473,30 +465,18 @@ final class AutoCommands extends CommandGroup {
 
         @Override
         protected String render(Object body) {
-            List<?> all = (List<?>) body;
-            if (all.isEmpty()) {
-                return "";
-            }
+            List<ServiceView> all = Render.all(ServiceView.class, body);
             Table table = new Table("").row("GROUP", "SERVICE", "KIND", "VOLUME", "STATE", "NEXT", "LAST RUN");
-            all.forEach(one -> {
-                ServiceView v = (ServiceView) one;
-                table.row(
-                        v.group(),
-                        v.service().name(),
-                        word(v.service().kind()),
-                        v.service().volume(),
-                        word(v.state()),
-                        next(v),
-                        v.runs().isEmpty()
-                                ? "-"
-                                : line(v.runs().get(0), session().now()));
-            });
-            return table.text(width());
+            all.forEach(v -> table.row(
+                    v.group(),
+                    v.service().name(),
+                    Render.word(v.service().kind()),
+                    v.service().volume(),
+                    Render.word(v.state()),
+                    next(v),
+                    v.runs().isEmpty() ? "-" : line(v.runs().get(0), session().now())));
+            return all.isEmpty() ? "" : table.text(width());
         }
-    }
-
-    private static String word(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
     }
 
     private static String next(ServiceView v) {
@@ -508,8 +488,8 @@ final class AutoCommands extends CommandGroup {
                 .map(end ->
                         ", " + Render.millis(end.toEpochMilli() - run.started().toEpochMilli()))
                 .orElse("");
-        return word(run.outcome()) + " on " + run.appliance() + " " + Render.age(run.started(), now) + " ago" + took
-                + (run.text().isEmpty() ? "" : ": " + run.text());
+        return Render.word(run.outcome()) + " on " + run.appliance() + " " + Render.age(run.started(), now) + " ago"
+                + took + (run.text().isEmpty() ? "" : ": " + run.text());
     }
 
     @Command(
@@ -534,10 +514,10 @@ final class AutoCommands extends CommandGroup {
             Table table = new Table("  ")
                     .row(
                             "kind",
-                            word(s.kind()) + " of volume " + s.volume()
+                            Render.word(s.kind()) + " of volume " + s.volume()
                                     + (s.path().isEmpty() ? "" : "/" + s.path()))
                     .row("schedule", s.schedule() + " " + s.zone())
-                    .row("state", word(v.state()))
+                    .row("state", Render.word(v.state()))
                     .row("next", next(v));
             if (!s.destination().isEmpty()) {
                 table.row(
@@ -580,7 +560,7 @@ final class AutoCommands extends CommandGroup {
                 limits.add("not modified for " + s.days() + " days");
             }
             if (s.bytes() > 0) {
-                limits.add("at least " + MirrorTable.size(s.bytes()));
+                limits.add("at least " + ByteSizes.format(s.bytes()));
             }
             return limits.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", limits));
         }
@@ -593,9 +573,7 @@ final class AutoCommands extends CommandGroup {
                 "If you interrupt the command, the run continues in the agent."
             },
             footer = {"", "Example: sfo auto run g1 nightly"})
-    static final class Run extends OnService {
-        @Mixin
-        DryRun dryRun = new DryRun();
+    static final class Run extends WithDryRun {
 
         @Override
         protected Answer run() {
@@ -626,11 +604,11 @@ final class AutoCommands extends CommandGroup {
             AutoService service = view.service();
             String question = "Let volume " + service.volume() + " take over the destination of " + service.name() + "?"
                     + (acceptLoss ? " The next run may delete or overwrite the files there." : "");
-            return confirmed(question)
-                    ? await(operations()
+            return ifConfirmed(
+                    question,
+                    () -> await(operations()
                             .services()
-                            .adoptDestination(view.group(), service.name(), acceptLoss, operator()))
-                    : Session.unchanged();
+                            .adoptDestination(view.group(), service.name(), acceptLoss, operator())));
         }
     }
 
@@ -638,9 +616,7 @@ final class AutoCommands extends CommandGroup {
             name = "enable",
             description = "Enable an auto-service's schedule. Runs that were due while it was disabled are skipped.",
             footer = {"", "Example: sfo auto enable g1 nightly"})
-    static final class Enable extends OnService {
-        @Mixin
-        DryRun dryRun = new DryRun();
+    static final class Enable extends WithDryRun {
 
         @Override
         protected Answer run() {
@@ -654,9 +630,7 @@ final class AutoCommands extends CommandGroup {
             name = "disable",
             description = "Disable an auto-service's schedule, and stop any run in progress.",
             footer = {"", "Example: sfo auto disable g1 nightly"})
-    static final class Disable extends OnService {
-        @Mixin
-        DryRun dryRun = new DryRun();
+    static final class Disable extends WithDryRun {
 
         @Override
         protected Answer run() {
@@ -668,9 +642,7 @@ final class AutoCommands extends CommandGroup {
             name = "destroy",
             description = "Remove an auto-service, and stop any run in progress. Its snapshots and copies are kept.",
             footer = {"", "Example: sfo auto destroy g1 nightly"})
-    static final class Destroy extends OnService {
-        @Mixin
-        DryRun dryRun = new DryRun();
+    static final class Destroy extends WithDryRun {
 
         @Override
         protected Answer run() {
@@ -679,7 +651,7 @@ final class AutoCommands extends CommandGroup {
             }
             ServiceView view = found();
             String question = "Remove auto-service " + view.service().name() + " from group " + view.group() + "?";
-            return confirmed(question) ? act(Requests.ServiceVerb.DESTROY) : Session.unchanged();
+            return ifConfirmed(question, () -> act(Requests.ServiceVerb.DESTROY));
         }
     }
 }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
-import sfo.agent.cli.command.Session;
-import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.definition.UnitRules;
@@ -18,7 +18,12 @@ import sfo.protocol.model.Names;
         name = "service",
         description = "Manage your own systemd units that move with a group, such as a database.",
         subcommands = {UnitCommands.Add.class, UnitCommands.ListUnits.class, UnitCommands.Remove.class})
-final class UnitCommands extends CommandGroup {
+public final class UnitCommands extends CommandGroup {
+    abstract static class OnUnit extends OnGroup {
+        @Parameters(index = "1", paramLabel = "UNIT", description = "The unit's name, with or without .service.")
+        String unit = "";
+    }
+
     @Command(
             name = "add",
             description = {
@@ -26,16 +31,11 @@ final class UnitCommands extends CommandGroup {
                 "The unit starts after the mounts, in the group's network namespace, and stops before them. On every member it must be installed, disabled and listed in sfo.allowed-units. Units start in the order in which they were added."
             },
             footer = {"", "Example: sfo service add g1 postgresql@15-main"})
-    static final class Add extends Subcommand {
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String name = "";
-
-        @Parameters(index = "1", paramLabel = "UNIT", description = "The unit's name, with or without .service.")
-        String unit = "";
+    static final class Add extends OnUnit {
 
         @Override
         protected Answer run() {
-            return await(operations().units().addUnit(known(name).name(), Names.unit(unit), operator()));
+            return await(operations().units().addUnit(known(group).name(), Names.unit(unit), operator()));
         }
     }
 
@@ -46,18 +46,19 @@ final class UnitCommands extends CommandGroup {
             name = "list",
             description = "List the units of one group or of all groups, in starting order.",
             footer = {"", "Example: sfo service list g1"})
-    static final class ListUnits extends Subcommand {
+    static final class ListUnits extends Look {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name. Default: all groups.")
         @Nullable
         String name;
 
         @Override
         protected Answer run() {
-            Optional<String> only =
-                    Optional.ofNullable(name).map(given -> known(given).name());
+            if (name != null) {
+                known(name);
+            }
             List<Row> rows = groups().stream()
-                    .filter(group -> only.orElse(group.definition().name())
-                            .equals(group.definition().name()))
+                    .filter(group ->
+                            name == null || name.equals(group.definition().name()))
                     .flatMap(group -> group.definition().units().stream()
                             .map(unit -> new Row(group.definition().name(), unit, UnitRules.isRunning(group, unit))))
                     .toList();
@@ -76,32 +77,21 @@ final class UnitCommands extends CommandGroup {
                             .orElse("unknown here")));
             return rows.isEmpty() ? "" : table.text(width());
         }
-
-        @Override
-        protected boolean onlyBody() {
-            return true;
-        }
     }
 
     @Command(
             name = "remove",
             description = "Stop a unit and remove it from its group. Its files are not changed.",
             footer = {"", "Example: sfo service remove g1 postgresql@15-main"})
-    static final class Remove extends Subcommand {
-        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-        String name = "";
-
-        @Parameters(index = "1", paramLabel = "UNIT", description = "The unit's name, with or without .service.")
-        String unit = "";
+    static final class Remove extends OnUnit {
 
         @Override
         protected Answer run() {
             String full = Names.unit(unit);
-            UnitRules.without(known(name), full);
-            if (!confirmed("Stop " + full + " and remove it from group " + name + "?")) {
-                return Session.unchanged();
-            }
-            return await(operations().units().removeUnit(name, full, operator()));
+            UnitRules.without(known(group), full);
+            return ifConfirmed(
+                    "Stop " + full + " and remove it from group " + group + "?",
+                    () -> await(operations().units().removeUnit(group, full, operator())));
         }
     }
 }

@@ -8,7 +8,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.OnGroup;
-import sfo.agent.cli.command.Session;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -19,7 +18,7 @@ import sfo.protocol.model.Invalid;
         name = "domain",
         description = "Manage the Active Directory membership of a group's SMB server.",
         subcommands = {DomainCommands.Join.class, DomainCommands.Leave.class})
-final class DomainCommands extends CommandGroup {
+public final class DomainCommands extends CommandGroup {
     @Command(
             name = "join",
             description = {
@@ -91,10 +90,9 @@ final class DomainCommands extends CommandGroup {
         @Override
         protected Answer run() {
             known(group);
-            if (!confirmed("Remove group " + group + " from its domain? Domain users will lose access.")) {
-                return Session.unchanged();
-            }
-            return await(operations().shares().leaveDomain(group, operator()));
+            return ifConfirmed(
+                    "Remove group " + group + " from its domain? Domain users will lose access.",
+                    () -> await(operations().shares().leaveDomain(group, operator())));
         }
     }
 }

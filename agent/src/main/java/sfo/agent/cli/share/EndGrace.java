@@ -2,7 +2,6 @@ package sfo.agent.cli.share;
 
 import picocli.CommandLine.Command;
 import sfo.agent.cli.command.OnGroup;
-import sfo.agent.cli.command.Session;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Names;
 
@@ -18,6 +17,6 @@ final class EndGrace extends OnGroup {
         known(group);
         String question = "End the NFS grace period of group " + group
                 + "? Clients that have not reclaimed their locks lose them.";
-        return confirmed(question) ? await(operations().shares().endNfsGrace(group, operator())) : Session.unchanged();
+        return ifConfirmed(question, () -> await(operations().shares().endNfsGrace(group, operator())));
     }
 }

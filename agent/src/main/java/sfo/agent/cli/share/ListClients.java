@@ -2,7 +2,6 @@ package sfo.agent.cli.share;
 
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.render.Table;
 import sfo.protocol.control.Answer;
@@ -16,9 +15,7 @@ import sfo.protocol.control.ConnectedClient;
             "An NFS client is listed by its address, while it has a connection. An idle NFSv3 client closes that after a few minutes."
         },
         footer = {"", "Example: sfo clients g1"})
-final class ListClients extends Look {
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
+public final class ListClients extends Look.AtGroup {
 
     @Override
     protected Answer run() {

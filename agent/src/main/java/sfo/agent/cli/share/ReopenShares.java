@@ -2,7 +2,6 @@ package sfo.agent.cli.share;
 
 import picocli.CommandLine.Command;
 import sfo.agent.cli.command.OnGroup;
-import sfo.agent.cli.command.Session;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Names;
 
@@ -19,6 +18,6 @@ final class ReopenShares extends OnGroup {
         known(group);
         String question =
                 "Restart the servers of the replaced shares in group " + group + "? Their clients must reconnect.";
-        return confirmed(question) ? await(operations().shares().reopenShares(group, operator())) : Session.unchanged();
+        return ifConfirmed(question, () -> await(operations().shares().reopenShares(group, operator())));
     }
 }

@@ -18,13 +18,13 @@ import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
+import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.ShareAccess;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.access.ShareDefaults;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
-import sfo.protocol.control.Views;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
@@ -46,7 +46,7 @@ import sfo.protocol.model.Share;
             EndGrace.class,
             ShareCommands.Destroy.class
         })
-final class ShareCommands extends CommandGroup {
+public final class ShareCommands extends CommandGroup {
     private static final String CONTINUOUS =
             "Keep SMB clients' open files and locks through a move or a failover. Opening a file becomes much slower."
                     + " Needs Samba 4.25 on every member. The group's first and last such share restart its SMB server.";
@@ -82,12 +82,10 @@ final class ShareCommands extends CommandGroup {
             if (!session().console.canAsk()) {
                 throw new Session.Usage("the protocol is missing: expected --smb or --nfs");
             }
-            return session().ask("protocol (smb or nfs)", "smb", text -> {
-                return switch (text.toLowerCase(Locale.ROOT)) {
-                    case "smb" -> Share.Protocol.SMB;
-                    case "nfs" -> Share.Protocol.NFS;
-                    default -> throw new Invalid("protocol", text, "smb or nfs");
-                };
+            return session().ask("protocol (smb or nfs)", "smb", text -> switch (text.toLowerCase(Locale.ROOT)) {
+                case "smb" -> Share.Protocol.SMB;
+                case "nfs" -> Share.Protocol.NFS;
+                default -> throw new Invalid("protocol", text, "smb or nfs");
             });
         }
 
@@ -237,18 +235,11 @@ final class ShareCommands extends CommandGroup {
             name = "list",
             description = "List SMB shares and NFS exports.",
             footer = {"", "Example: sfo share list g1"})
-    static final class ListVerb extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
-        @Nullable
-        String group;
+    static final class ListVerb extends Look.AtGroups {
 
         @Override
         protected Answer run() {
-            Map<String, List<Share>> shares = new LinkedHashMap<>();
-            for (Views.GroupView view : status(group).groups()) {
-                shares.put(view.definition().name(), view.definition().shares());
-            }
-            return Answer.done("", shares);
+            return Answer.done("", byGroup(GroupDefinition::shares));
         }
 
         @Override
@@ -266,7 +257,7 @@ final class ShareCommands extends CommandGroup {
         table.row(
                 first,
                 share.name(),
-                share.protocol().name().toLowerCase(Locale.ROOT),
+                Render.word(share.protocol()),
                 share.volume(),
                 share.shownPath(),
                 ShareAccess.rights(share),
@@ -393,10 +384,9 @@ final class ShareCommands extends CommandGroup {
                         now -> DefinitionRules.withoutShare(now, protocol, name),
                         "Remove " + protocol + " share " + name + ". Its clients lose access. Its files are kept.");
             }
-            if (!confirmed("Remove " + protocol + " share " + name + " from group " + group + "?")) {
-                return Session.unchanged();
-            }
-            return await(operations().shares().destroyShare(group, protocol, name, operator()));
+            return ifConfirmed(
+                    "Remove " + protocol + " share " + name + " from group " + group + "?",
+                    () -> await(operations().shares().destroyShare(group, protocol, name, operator())));
         }
     }
 }

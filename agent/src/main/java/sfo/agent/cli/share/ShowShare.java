@@ -18,9 +18,7 @@ import sfo.protocol.model.Share;
         name = "show",
         description = "Show who can read and write a share's files, through this share and through every other.",
         footer = {"", "Example: sfo share show g1 sales"})
-final class ShowShare extends Look {
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
-    String group = "";
+final class ShowShare extends Look.AtGroup {
 
     @Parameters(index = "1", paramLabel = "NAME", description = "The name of the SMB share or NFS export.")
     String name = "";

@@ -42,12 +42,15 @@ import sfo.protocol.model.Names;
             UserCommands.ListVerb.class,
             UserCommands.Remove.class
         })
-final class UserCommands extends CommandGroup {
+public final class UserCommands extends CommandGroup {
     private static final Pattern GROUP = Pattern.compile("([^:]*)(?::(\\d{1,10}))?");
 
     abstract static class OnUser extends OnGroup {
         @Parameters(index = "1", paramLabel = "NAME", description = "The user's name.")
         String name = "";
+
+        @Mixin
+        DryRun dryRun = new DryRun();
 
         /** Validates the arguments before a prompt. */
         final void validate() {
@@ -101,8 +104,6 @@ final class UserCommands extends CommandGroup {
                 "  sfo user add g1 bob --uid 1001 --password /root/bob"
             })
     static final class Add extends OnUser {
-        @Mixin
-        DryRun dryRun = new DryRun();
 
         @Option(
                 names = "--uid",
@@ -178,8 +179,6 @@ final class UserCommands extends CommandGroup {
             description = "Set a user's SMB password, and end its SMB sessions.",
             footer = {"", "Example: sfo user passwd g1 alice"})
     static final class Passwd extends OnUser {
-        @Mixin
-        DryRun dryRun = new DryRun();
 
         @Mixin
         PasswordSource password = new PasswordSource();
@@ -200,8 +199,6 @@ final class UserCommands extends CommandGroup {
             description = "Change a user's Unix groups on every member. Its SMB clients reconnect.",
             footer = {"", "Example: sfo user set g1 alice --group finance --remove-group staff"})
     static final class SetVerb extends OnUser {
-        @Mixin
-        DryRun dryRun = new DryRun();
 
         @Option(
                 names = "--group",
@@ -244,9 +241,7 @@ final class UserCommands extends CommandGroup {
             name = "list",
             description = "List a group's users. Only the active appliance can show who has an SMB password.",
             footer = {"", "Example: sfo user list g1"})
-    static final class ListVerb extends Look {
-        @Parameters(paramLabel = "GROUP", description = "The group's name.")
-        String group = "";
+    static final class ListVerb extends Look.AtGroup {
 
         @Override
         protected Answer run() {
@@ -281,8 +276,6 @@ final class UserCommands extends CommandGroup {
                     "Remove a user, end its SMB sessions and take it out of the Unix groups that it was given. Its files and its Unix accounts are kept.",
             footer = {"", "Example: sfo user remove g1 alice"})
     static final class Remove extends OnUser {
-        @Mixin
-        DryRun dryRun = new DryRun();
 
         @Override
         protected Answer run() {
@@ -290,10 +283,9 @@ final class UserCommands extends CommandGroup {
             if (dryRun.on) {
                 return preview("Remove user " + name + " and end its SMB sessions. Its files are kept.");
             }
-            if (!confirmed("Remove user " + name + " from group " + group + "?")) {
-                return Session.unchanged();
-            }
-            return await(operations().users().removeUser(group, name, operator()));
+            return ifConfirmed(
+                    "Remove user " + name + " from group " + group + "?",
+                    () -> await(operations().users().removeUser(group, name, operator())));
         }
     }
 }

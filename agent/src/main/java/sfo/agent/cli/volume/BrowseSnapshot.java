@@ -3,11 +3,11 @@ package sfo.agent.cli.volume;
 import java.time.temporal.ChronoUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.SnapshotOperations;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.SnapshotDirectory;
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.ShellWord;
 
 /** {@code sfo snapshot browse}. */
@@ -42,7 +42,7 @@ final class BrowseSnapshot extends SnapshotCommands.OnSnapshot {
         page.entries()
                 .forEach(entry -> table.row(
                         entry.type(),
-                        entry.type().equals("file") ? MirrorTable.size(entry.bytes()) : "-",
+                        entry.type().equals("file") ? ByteSizes.format(entry.bytes()) : "-",
                         entry.modified().truncatedTo(ChronoUnit.SECONDS).toString(),
                         printable(entry.name())));
         return table.text(width())

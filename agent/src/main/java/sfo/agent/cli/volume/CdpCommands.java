@@ -127,7 +127,8 @@ public final class CdpCommands extends CommandGroup {
 
         @Override
         protected String render(Object body) {
-            return MirrorTable.text((List<?>) body, verbose, session().now(), width());
+            return MirrorTable.text(
+                    Render.all(MirrorTable.Row.class, body), verbose, session().now(), width());
         }
     }
 

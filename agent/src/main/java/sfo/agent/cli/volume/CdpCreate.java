@@ -17,6 +17,7 @@ import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.DiscoveryRules;
 import sfo.agent.rules.definition.EngineRules;
 import sfo.protocol.control.Answer;
@@ -458,18 +459,15 @@ final class CdpCreate extends Subcommand {
     }
 
     private static <E extends Enum<E>> E choice(String option, String text, Class<E> type, Map<String, E> shorter) {
-        String lower = text.toLowerCase(Locale.ROOT);
-        E named = shorter.get(lower);
+        E named = shorter.get(text.toLowerCase(Locale.ROOT));
         if (named != null) {
             return named;
         }
-        StringBuilder names = new StringBuilder();
-        for (E one : type.getEnumConstants()) {
-            if (one.name().equalsIgnoreCase(text)) {
-                return one;
-            }
-            names.append(names.length() == 0 ? "" : ", ").append(one.name().toLowerCase(Locale.ROOT));
-        }
-        throw new Invalid(option, text, "one of " + names);
+        List<E> all = List.of(type.getEnumConstants());
+        return all.stream()
+                .filter(one -> one.name().equalsIgnoreCase(text))
+                .findFirst()
+                .orElseThrow(() -> new Invalid(
+                        option, text, oneOf(all.stream().map(Render::word).toList())));
     }
 }

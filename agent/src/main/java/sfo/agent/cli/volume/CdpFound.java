@@ -8,7 +8,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Subcommand;
-import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.definition.DiscoveryRules;
 import sfo.protocol.control.Answer;
@@ -17,6 +16,7 @@ import sfo.protocol.control.Views.DiscoveryView;
 import sfo.protocol.control.Views.FoundView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.control.Views.TravelView;
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.GroupDefinition;
 
 @Command(
@@ -91,7 +91,7 @@ final class CdpFound extends Look {
             FoundView found = one.found();
             table.row(
                     found.name(),
-                    found.bytes() == 0 ? "-" : MirrorTable.size(found.bytes()),
+                    found.bytes() == 0 ? "-" : ByteSizes.format(found.bytes()),
                     found.fileSystem().isEmpty() ? "-" : found.fileSystem(),
                     found.state(),
                     one.take().isEmpty() && one.volume().isEmpty()

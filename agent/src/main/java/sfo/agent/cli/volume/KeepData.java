@@ -1,9 +1,9 @@
 package sfo.agent.cli.volume;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import sfo.agent.cli.command.Session;
+import sfo.agent.cli.render.Render;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExistingData;
 import sfo.protocol.control.ExitCode;
@@ -32,7 +32,7 @@ final class KeepData {
         if (!(inspected.body().orElse(null) instanceof ExistingData data)) {
             return inspected;
         }
-        String type = data.fileSystem().name().toLowerCase(Locale.ROOT);
+        String type = Render.word(data.fileSystem());
         if (command.size != null && typed.bytes() != data.bytes()) {
             throw new Invalid(
                     "--size", command.size, data.bytes() + ", the size of " + device + " in bytes, or no --size");

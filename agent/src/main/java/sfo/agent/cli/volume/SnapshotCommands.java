@@ -14,7 +14,6 @@ import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
-import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.SnapshotOperations;
@@ -24,6 +23,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 
@@ -122,7 +122,7 @@ public final class SnapshotCommands extends CommandGroup {
                                 .format(view.takenAt()),
                         view.origin(),
                         view.appliance().orElse("volume"),
-                        view.bytes().map(MirrorTable::size).orElse("-"));
+                        view.bytes().map(ByteSizes::format).orElse("-"));
                 view.path()
                         .ifPresent(path -> table.note(
                                 "undoes the restore of " + (path.equals("/") ? "the volume" : path.substring(1))));
@@ -198,10 +198,9 @@ public final class SnapshotCommands extends CommandGroup {
     static final class Abandon extends OnVolume {
         @Override
         Answer run(SnapshotOperations snapshots, String group, String volume) {
-            return confirmed("Serve " + group + "/" + volume
-                            + " as it is? Files and LUNs may be a mix of old and new data.")
-                    ? await(snapshots.abandon(group, volume, operator()))
-                    : Session.unchanged();
+            return ifConfirmed(
+                    "Serve " + group + "/" + volume + " as it is? Files and LUNs may be a mix of old and new data.",
+                    () -> await(snapshots.abandon(group, volume, operator())));
         }
     }
 

@@ -85,7 +85,7 @@ class ApplyPlanTest {
     @Test
     void anExportDescribesTheSameGroupAndChangesNothing() throws IOException {
         GroupDefinition group = apply(FULL);
-        String export = GroupExport.hocon(GroupExport.of(group));
+        String export = Hocon.document(GroupExport.of(group));
 
         assertThat(group.shares().get(0).options())
                 .containsEntry("comment", "${x} \"#\"")
@@ -239,7 +239,7 @@ class ApplyPlanTest {
         String file = earlierFile();
 
         assertThat(plan(file).differences()).isEmpty();
-        assertThat(plan(GroupExport.hocon(GroupExport.of(groups.get(0)))).differences())
+        assertThat(plan(Hocon.document(GroupExport.of(groups.get(0)))).differences())
                 .isEmpty();
     }
 
@@ -273,8 +273,7 @@ class ApplyPlanTest {
         String clients = ", clients = [ \"10.0.0.5\" ]";
         apply(file.formatted(", write = [ \"@sales\" ], read = [ ann ]", clients, clients));
 
-        assertThat(plan(GroupExport.hocon(GroupExport.of(groups.get(0)))).steps())
-                .isEmpty();
+        assertThat(plan(Hocon.document(GroupExport.of(groups.get(0)))).steps()).isEmpty();
         assertThat(problems(file.formatted("", "", ""))).hasSize(3);
     }
 
@@ -297,7 +296,7 @@ class ApplyPlanTest {
                 + "volumes = [ { name = tank, size = 1G } ]\nauto-services = [ { name = c, kind = sync, at = \"@daily\", to = /b, delete = true %s } ]";
         GroupDefinition group = apply(file.formatted(", keep-deleted = 0, secrets = true"));
 
-        assertThat(GroupExport.hocon(GroupExport.of(group))).contains("keep-deleted = 0", "secrets = true");
+        assertThat(Hocon.document(GroupExport.of(group))).contains("keep-deleted = 0", "secrets = true");
         assertThat(plan(file.formatted("")).steps()).isEmpty();
         assertThat(plan(file.formatted(", secrets = false")).steps().toString())
                 .contains("--keep-deleted=0", "--no-secrets");
@@ -328,7 +327,7 @@ class ApplyPlanTest {
         NewSite site = picocli.CommandLine.populateCommand(
                 new NewSite(), "--nic=w=eno1", "--address=10.9.0.1/24", "--backing=w=/dev/sdz");
         List<String> pair = List.of("b", "w");
-        ApplyPlan plan = plan(GroupExport.hocon(site.file(old, Optional.empty(), "w", pair, pair)));
+        ApplyPlan plan = plan(Hocon.document(site.file(old, Optional.empty(), "w", pair, pair)));
 
         assertThat(plan.differences()).extracting(Difference::object).containsExactly("group g1", "volume tank");
         assertThat(plan.steps().toString())

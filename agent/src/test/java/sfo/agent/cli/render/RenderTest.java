@@ -14,6 +14,7 @@ import sfo.agent.cli.FakeOperations;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
@@ -190,7 +191,7 @@ class RenderTest {
     @ParameterizedTest
     @CsvSource({"16777216, 16M", "1099511627776, 1T", "1610612736, 1.5G", "0, 0B", "1023, 1023B"})
     void formatsSize(long bytes, String text) {
-        assertThat(MirrorTable.size(bytes)).isEqualTo(text);
+        assertThat(ByteSizes.format(bytes)).isEqualTo(text);
     }
 
     @Test
@@ -215,7 +216,7 @@ class RenderTest {
         String sfo = "sfo cdp create g1/later --btrfs /srv/pool/later --size 100G";
         String shell = "ip addr del 10.77.0.100/24 dev a-long-name label \"one, two: three\"";
         Reason reason = new Reason("X", Reason.Weight.WARNS, "try " + sfo + "; or wait", "to free it: " + shell);
-        assertThat(Render.reasons(List.of(reason), 40)).contains(sfo, shell);
+        assertThat(Findings.report(List.of(reason), 40)).contains(sfo, shell);
         assertThat(Render.answer(Answer.refused("failed; run: " + sfo, List.of(reason)), 40))
                 .contains("run: " + sfo, shell);
     }
