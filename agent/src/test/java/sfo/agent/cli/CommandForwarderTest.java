@@ -46,7 +46,7 @@ class CommandForwarderTest {
         directory = temporary;
         standby.stateOfA = "up";
         scratch = Files.createDirectory(temporary.resolve("run"));
-        ForwardedCommands receiver = new ForwardedCommands(() -> active, scratch);
+        ForwardedCommands receiver = new ForwardedCommands(active::operations, scratch);
         link = request -> receiver.answer("b", request);
         standby.peers = new PeerOperations() {
             @Override
@@ -74,7 +74,7 @@ class CommandForwarderTest {
     }
 
     private int type(FakeConsole console, String line) {
-        return CommandForwarder.run(List.of(line.split(" ", -1)), console, () -> standby, 0, "root");
+        return CommandForwarder.run(List.of(line.split(" ", -1)), console, standby::operations, 0, "root");
     }
 
     private Path secret(String permissions) throws IOException {
@@ -138,7 +138,7 @@ class CommandForwarderTest {
             })
     void anApplianceOutsideTheGroupIsRefused(String line) throws IOException {
         Path file = Files.writeString(directory.resolve("g1.conf"), "group = g1, members = [ a, b, c ]");
-        ForwardedCommands receiver = new ForwardedCommands(() -> active, scratch);
+        ForwardedCommands receiver = new ForwardedCommands(active::operations, scratch);
         link = request -> receiver.answer("c", request);
         FakeConsole console = FakeConsole.script();
 
@@ -222,7 +222,7 @@ class CommandForwarderTest {
     void anApplianceThatAnswersHellosIsUsedBeforeTheClusterNoticesItsReturn() {
         standby.stateOfA = "unreachable";
         Session session = new Session(
-                FakeConsole.script(), () -> standby, 0, "root", Clock.fixed(FakeOperations.NOW, ZoneOffset.UTC));
+                FakeConsole.script(), standby::operations, 0, "root", Clock.fixed(FakeOperations.NOW, ZoneOffset.UTC));
         List<String> command = List.of("share", "destroy", "g1", "docs");
         assertThat(ForwardingRoute.of(command, session)).isEmpty();
         standby.lastHelloOfA = FakeOperations.NOW.minusSeconds(1);
@@ -240,7 +240,7 @@ class CommandForwarderTest {
 
     @Test
     void aRestartOfTheOtherAgentNeedsAttentionAndRunsNothingHere() {
-        link = request -> new ForwardedCommands(() -> active, scratch).answer("b", request);
+        link = request -> new ForwardedCommands(active::operations, scratch).answer("b", request);
         FakeConsole console = FakeConsole.script();
         assertThat(type(console, "share create g1 more --smb --json")).isEqualTo(5);
         assertThat(Json.read(console.out.toString(), Answer.class).exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);

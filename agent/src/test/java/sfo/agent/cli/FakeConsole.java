@@ -13,7 +13,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import sfo.agent.cli.command.Console;
 import sfo.agent.cli.command.Session;
-import sfo.agent.operations.Operations;
 
 /** An in-memory console. It is interactive if it was given answers. */
 public final class FakeConsole implements Console {
@@ -46,13 +45,13 @@ public final class FakeConsole implements Console {
     }
 
     /** Runs a command line, split at single spaces. */
-    public int types(Operations operations, String line) {
+    public int types(FakeOperations operations, String line) {
         return words(operations, line.split(" ", -1));
     }
 
-    int words(Operations operations, String... words) {
+    int words(FakeOperations operations, String... words) {
         Clock clock = Clock.fixed(FakeOperations.NOW, ZoneOffset.UTC);
-        return CommandRunner.run(List.of(words), new Session(this, () -> operations, 0, "root", clock));
+        return CommandRunner.run(List.of(words), new Session(this, operations::operations, 0, "root", clock));
     }
 
     @Override

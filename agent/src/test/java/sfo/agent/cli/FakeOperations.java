@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -17,14 +16,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.CertificateOperations;
 import sfo.agent.operations.DrillOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
-import sfo.agent.operations.GrowthOperations;
 import sfo.agent.operations.MonitoringOperations;
 import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
@@ -33,11 +30,7 @@ import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ReportOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
-import sfo.agent.operations.SharedSettingsOperations;
-import sfo.agent.operations.SiteRestoreOperations;
-import sfo.agent.operations.SnapshotOperations;
 import sfo.agent.operations.TargetOperations;
-import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.UnitOperations;
 import sfo.agent.operations.UserOperations;
 import sfo.agent.operations.UserOperations.Password;
@@ -76,8 +69,7 @@ import sfo.testing.Make;
 
 /** A fake agent on b, the standby of group g1, which is active on a. Records the requests that it receives. */
 public final class FakeOperations
-        implements Operations,
-                ApplianceOperations,
+        implements ApplianceOperations,
                 GroupOperations,
                 FailoverOperations,
                 MoveOperations,
@@ -432,11 +424,6 @@ public final class FakeOperations
     }
 
     @Override
-    public MoveOperations moves() {
-        return this;
-    }
-
-    @Override
     public CompletionStage<Answer> move(
             String g, String to, boolean dryRun, boolean force, Requests.Operator by, Consumer<Progress> listener) {
         return act(new Requests.Planned(g, Requests.Planned.Kind.MOVE, to, dryRun, force), by, listener);
@@ -547,26 +534,6 @@ public final class FakeOperations
     PeerOperations peers = new FakePeers(this);
 
     @Override
-    public TokenOperations tokens() {
-        return new FakeTokens();
-    }
-
-    @Override
-    public CertificateOperations certificates() {
-        return certificates;
-    }
-
-    @Override
-    public PeerOperations peers() {
-        return peers;
-    }
-
-    @Override
-    public PackageOperations packages() {
-        return packages;
-    }
-
-    @Override
     public List<Views.PluginView> plugins() {
         return List.of(
                 new Views.PluginView("samba", "share", "4.17.12", true, List.of()),
@@ -580,41 +547,6 @@ public final class FakeOperations
         return open;
     }
 
-    @Override
-    public ApplianceOperations appliance() {
-        return this;
-    }
-
-    @Override
-    public GroupOperations groups() {
-        return this;
-    }
-
-    @Override
-    public FailoverOperations failovers() {
-        return this;
-    }
-
-    @Override
-    public MonitoringOperations monitoring() {
-        return new MonitoringOperations() {
-            @Override
-            public CompletionStage<Object> fingerprint() {
-                throw new UnsupportedOperationException("no command observes");
-            }
-
-            @Override
-            public CompletionStage<Observation> observe() {
-                throw new UnsupportedOperationException("no command observes");
-            }
-
-            @Override
-            public CompletionStage<List<Observation.VolumeUsage>> usage() {
-                return CompletableFuture.completedFuture(List.of());
-            }
-        };
-    }
-
     final List<Views.SagaView> recorded = new CopyOnWriteArrayList<>();
 
     @Override
@@ -625,41 +557,6 @@ public final class FakeOperations
     @Override
     public void addToHistory(Views.SagaView command) {
         recorded.add(command);
-    }
-
-    @Override
-    public Settings settings() {
-        return Objects.requireNonNull(settings, "the test has set no settings");
-    }
-
-    @Override
-    public AlertOperations alerts() {
-        return new FakeAlerts();
-    }
-
-    @Override
-    public GrowthOperations growth() {
-        return new FakeGrowth();
-    }
-
-    @Override
-    public SnapshotOperations snapshots() {
-        return new FakeSnapshots();
-    }
-
-    @Override
-    public VolumeOperations volumes() {
-        return this;
-    }
-
-    @Override
-    public ShareOperations shares() {
-        return this;
-    }
-
-    @Override
-    public UserOperations users() {
-        return this;
     }
 
     @Override
@@ -706,36 +603,6 @@ public final class FakeOperations
     }
 
     @Override
-    public TargetOperations targets() {
-        return this;
-    }
-
-    @Override
-    public ServiceOperations services() {
-        return this;
-    }
-
-    @Override
-    public SiteRestoreOperations siteRestores() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public BackupOperations backups() {
-        return this;
-    }
-
-    @Override
-    public UnitOperations units() {
-        return this;
-    }
-
-    @Override
-    public DrillOperations drills() {
-        return this;
-    }
-
-    @Override
     public CompletionStage<Answer> addUnit(String g, String unit, Requests.Operator by) {
         return act("add unit " + g + "/" + unit, by);
     }
@@ -754,11 +621,6 @@ public final class FakeOperations
     public CompletionStage<Answer> moveReplicas(
             String g, String to, boolean acceptLoss, Requests.Operator by, Consumer<Progress> listener) {
         return act("replicas " + g + " " + to + " " + acceptLoss, by, listener);
-    }
-
-    @Override
-    public SharedSettingsOperations sharedSettings() {
-        return shared;
     }
 
     @Override
@@ -828,12 +690,59 @@ public final class FakeOperations
     }
 
     @Override
-    public ReportOperations reports() {
-        throw new UnsupportedOperationException("no command reads reports");
-    }
-
-    @Override
     public CompletionStage<Optional<Integer>> countClients(String group) {
         return CompletableFuture.completedFuture(Optional.of(2));
+    }
+
+    private MonitoringOperations monitoring() {
+        return new MonitoringOperations() {
+            @Override
+            public CompletionStage<Object> fingerprint() {
+                throw new UnsupportedOperationException("no command observes");
+            }
+
+            @Override
+            public CompletionStage<Observation> observe() {
+                throw new UnsupportedOperationException("no command observes");
+            }
+
+            @Override
+            public CompletionStage<List<Observation.VolumeUsage>> usage() {
+                return CompletableFuture.completedFuture(List.of());
+            }
+        };
+    }
+
+    /** The operations as they are set up now. Those that no test uses are null. */
+    public Operations operations() {
+        return new Operations(
+                this,
+                this,
+                this,
+                this,
+                this,
+                new FakeGrowth(),
+                new FakeSnapshots(),
+                packages,
+                peers,
+                new FakeTokens(),
+                certificates,
+                this,
+                this,
+                this,
+                this,
+                this,
+                this,
+                this,
+                null,
+                monitoring(),
+                null,
+                new FakeAlerts(),
+                shared,
+                settings);
+    }
+
+    public static ReportOperations noReports() {
+        throw new UnsupportedOperationException("no command reads reports");
     }
 }

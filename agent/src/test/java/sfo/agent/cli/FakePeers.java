@@ -4,13 +4,12 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import sfo.agent.operations.Operations;
 import sfo.agent.operations.PeerOperations;
 import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
 
 /** Appliance a, whose peer b answers from the given operations. */
-record FakePeers(Operations peer) implements PeerOperations {
+record FakePeers(FakeOperations peer) implements PeerOperations {
     @Override
     public String self() {
         return "a";
@@ -24,7 +23,7 @@ record FakePeers(Operations peer) implements PeerOperations {
     @Override
     public CompletionStage<Reply> run(String appliance, RemoteCommand command) {
         return CompletableFuture.completedFuture(
-                new Reply(appliance, Outcome.ANSWERED, ReadOnlyCommands.run(command, () -> peer, self())));
+                new Reply(appliance, Outcome.ANSWERED, ReadOnlyCommands.run(command, peer::operations, self())));
     }
 
     @Override

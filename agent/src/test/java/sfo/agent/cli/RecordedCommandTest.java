@@ -69,6 +69,6 @@ class RecordedCommandTest {
     private int run(String line, int uid) {
         return RecordedCommand.run(
                 List.of(line.split(" ", -1)),
-                new Session(FakeConsole.script(), () -> agent, uid, "root", Clock.systemUTC()));
+                new Session(FakeConsole.script(), agent::operations, uid, "root", Clock.systemUTC()));
     }
 }

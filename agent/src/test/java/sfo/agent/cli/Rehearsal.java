@@ -12,7 +12,7 @@ public final class Rehearsal {
 
     public static void main(String[] args) throws Exception {
         FakeOperations operations = new FakeOperations();
-        try (ControlServer server = ControlServer.start(Path.of(args[0]), () -> operations)) {
+        try (ControlServer server = ControlServer.start(Path.of(args[0]), operations::operations)) {
             System.out.println("ready at " + server.socket());
             new CountDownLatch(1).await();
         }

@@ -58,7 +58,7 @@ class SwitchGroupTest {
                 List.of(new PeerEndpoint<>(
                         RemoteCommand.PATH,
                         RemoteCommand.class,
-                        (caller, command) -> ReadOnlyCommands.run(command, () -> b, caller))));
+                        (caller, command) -> ReadOnlyCommands.run(command, b::operations, caller))));
     }
 
     @AfterEach

@@ -50,7 +50,7 @@ class ControlServerTest {
     @BeforeEach
     void start() throws Exception {
         socket = folder.resolve("run/control.sock");
-        server = ControlServer.start(socket, () -> agent, SMALL);
+        server = ControlServer.start(socket, agent::operations, SMALL);
     }
 
     @AfterEach
@@ -295,7 +295,7 @@ class ControlServerTest {
 
     @Test
     void replacesSocketOnlyIfItsAgentIsDead() throws Exception {
-        assertThatThrownBy(() -> ControlServer.start(socket, () -> agent, SMALL))
+        assertThatThrownBy(() -> ControlServer.start(socket, agent::operations, SMALL))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(socket.toString())
                 .hasMessageContaining("another agent");
@@ -306,24 +306,24 @@ class ControlServerTest {
                 .bind(UnixDomainSocketAddress.of(left))
                 .close();
         assertThat(left).exists();
-        try (ControlServer next = ControlServer.start(left, () -> agent, SMALL)) {
+        try (ControlServer next = ControlServer.start(left, agent::operations, SMALL)) {
             assertThat(next.socket()).isEqualTo(left).exists();
         }
         assertThat(left).doesNotExist();
 
         Path file = Files.writeString(folder.resolve("file"), "precious");
-        assertThatThrownBy(() -> ControlServer.start(file, () -> agent, SMALL))
+        assertThatThrownBy(() -> ControlServer.start(file, agent::operations, SMALL))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("not a socket");
         assertThat(file).hasContent("precious");
-        assertThatThrownBy(() -> ControlServer.start(folder.resolve("x".repeat(100)), () -> agent, SMALL))
+        assertThatThrownBy(() -> ControlServer.start(folder.resolve("x".repeat(100)), agent::operations, SMALL))
                 .hasMessageContaining("at most 100");
     }
 
     @Test
     void closingDoesNotTakeAwayTheSocketOfANewerAgent() throws Exception {
         Files.delete(socket);
-        try (ControlServer newer = ControlServer.start(socket, () -> agent, SMALL)) {
+        try (ControlServer newer = ControlServer.start(socket, agent::operations, SMALL)) {
             server.close();
             statusWorks();
             assertThat(newer.connections()).isLessThanOrEqualTo(1);

@@ -66,17 +66,17 @@ class ActionsTest {
         data = directory;
         history = new History("a", data);
         log = new ActionLog(data, history);
-        actions = new Actions(() -> agent, log);
+        actions = new Actions(agent::operations, log);
         actions.useTokens(Secrets.hash(OPERATOR), Secrets.hash(STORAGE));
         server = WebServer.start(
                 new Monitoring.Http(address, List.of(), Optional.empty(), Optional.empty()),
                 () -> Optional.of(Secrets.hash(READ)),
                 new Routes(
-                        () -> agent,
+                        agent::operations,
                         Optional::empty,
                         arguments -> new RemoteCommand.Output(0, "{}", ""),
                         actions,
-                        new ClusterView(agent::reports)));
+                        new ClusterView(FakeOperations::noReports)));
     }
 
     @AfterEach

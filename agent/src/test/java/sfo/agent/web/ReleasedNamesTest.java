@@ -32,12 +32,12 @@ class ReleasedNamesTest {
         assertThat(lines).isNotEmpty();
         FakeOperations agent = new FakeOperations();
         try (History history = new History("a", data);
-                ClusterView cluster = new ClusterView(agent::reports)) {
+                ClusterView cluster = new ClusterView(FakeOperations::noReports)) {
             Routes routes = new Routes(
-                    () -> agent,
+                    agent::operations,
                     Optional::empty,
                     _ -> new RemoteCommand.Output(0, "{}", ""),
-                    new Actions(() -> agent, new ActionLog(data, history)),
+                    new Actions(agent::operations, new ActionLog(data, history)),
                     cluster);
             for (String line : lines) {
                 String name = line.substring(line.indexOf(' ') + 1);

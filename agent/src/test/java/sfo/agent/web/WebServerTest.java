@@ -39,13 +39,13 @@ class WebServerTest {
 
     private final FakeOperations agent = new FakeOperations();
     private final Routes routes = new Routes(
-            () -> agent,
+            agent::operations,
             Optional::empty,
-            arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), () -> agent, "http"),
+            arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), agent::operations, "http"),
             new Actions(
-                    () -> agent,
+                    agent::operations,
                     new ActionLog(Path.of("target/no-actions"), new History("a", Path.of("target/no-actions")))),
-            new ClusterView(agent::reports));
+            new ClusterView(FakeOperations::noReports));
     private final InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve());
     private SocketFactory sockets = SocketFactory.getDefault();
 

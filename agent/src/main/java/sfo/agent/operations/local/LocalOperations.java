@@ -7,29 +7,8 @@ import sfo.agent.join.JoinService;
 import sfo.agent.join.Renewals;
 import sfo.agent.monitor.ActionLog;
 import sfo.agent.operations.AlertOperations;
-import sfo.agent.operations.ApplianceOperations;
-import sfo.agent.operations.BackupOperations;
-import sfo.agent.operations.CertificateOperations;
-import sfo.agent.operations.DrillOperations;
-import sfo.agent.operations.FailoverOperations;
-import sfo.agent.operations.GroupOperations;
-import sfo.agent.operations.GrowthOperations;
-import sfo.agent.operations.MonitoringOperations;
-import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
-import sfo.agent.operations.PackageOperations;
-import sfo.agent.operations.PeerOperations;
-import sfo.agent.operations.ReportOperations;
-import sfo.agent.operations.ServiceOperations;
-import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.SharedSettingsOperations;
-import sfo.agent.operations.SiteRestoreOperations;
-import sfo.agent.operations.SnapshotOperations;
-import sfo.agent.operations.TargetOperations;
-import sfo.agent.operations.TokenOperations;
-import sfo.agent.operations.UnitOperations;
-import sfo.agent.operations.UserOperations;
-import sfo.agent.operations.VolumeOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HealthChecks;
@@ -57,35 +36,11 @@ import sfo.agent.operations.local.snapshot.LocalSnapshots;
 import sfo.agent.operations.local.volume.LocalGrowth;
 import sfo.agent.operations.local.volume.LocalVolumes;
 import sfo.agent.runtime.AgentContext;
-import sfo.config.load.Settings;
 
-/** The operations of a running agent. */
-public record LocalOperations(
-        ApplianceOperations appliance,
-        GroupOperations groups,
-        FailoverOperations failovers,
-        MoveOperations moves,
-        VolumeOperations volumes,
-        GrowthOperations growth,
-        SnapshotOperations snapshots,
-        PackageOperations packages,
-        PeerOperations peers,
-        TokenOperations tokens,
-        CertificateOperations certificates,
-        ShareOperations shares,
-        UserOperations users,
-        TargetOperations targets,
-        ServiceOperations services,
-        UnitOperations units,
-        DrillOperations drills,
-        BackupOperations backups,
-        SiteRestoreOperations siteRestores,
-        MonitoringOperations monitoring,
-        ReportOperations reports,
-        AlertOperations alerts,
-        SharedSettingsOperations sharedSettings,
-        Settings settings)
-        implements Operations {
+/** Assembles the operations of a running agent. */
+public final class LocalOperations {
+    private LocalOperations() {}
+
     public static Operations of(
             AgentContext agent,
             GroupsPart part,
@@ -105,7 +60,7 @@ public record LocalOperations(
         LocalFailovers failovers = new LocalFailovers(agent, part, access, health, discovery, actions);
         LocalSnapshots snapshots = new LocalSnapshots(part, access, peers);
         LocalMonitoring monitoring = new LocalMonitoring(agent, part, access, health, appliance, services, backups);
-        return new LocalOperations(
+        return new Operations(
                 appliance,
                 new LocalGroups(part, access, new MemberChanges(access, volumes)),
                 failovers,
