@@ -124,7 +124,7 @@ public final class LocalSnapshots implements SnapshotOperations {
 
     /** The copies of a snapshot, beginning with this appliance's. */
     private List<SnapshotView> find(GroupDefinition group, String volume, String name) throws HostException {
-        Listing listing = members.list(group, volume);
+        Listing listing = members.list(group, volume, false);
         List<SnapshotView> copies = SnapshotRules.named(name, listing.snapshots());
         if (copies.isEmpty() && !listing.missing().isEmpty()) {
             Reason why = listing.missing().get(0);
@@ -191,7 +191,7 @@ public final class LocalSnapshots implements SnapshotOperations {
 
     @Override
     public CompletionStage<Listing> list(GroupDefinition group, String volume) {
-        return CompletableFuture.supplyAsync(() -> members.list(group, volume), THREADS);
+        return CompletableFuture.supplyAsync(() -> members.list(group, volume, false), THREADS);
     }
 
     @Override
@@ -230,8 +230,8 @@ public final class LocalSnapshots implements SnapshotOperations {
     @Override
     public CompletionStage<Answer> create(String group, String volume, String name, Requests.Operator by) {
         return ifActive(group, by, (definition, state) -> {
-            String id =
-                    SnapshotRules.newId(name, members.list(definition, volume).snapshots(), Instant.now());
+            String id = SnapshotRules.newId(
+                    name, members.list(definition, volume, false).snapshots(), Instant.now());
             host().create(group, volume, id);
             SnapshotView made = local(definition, volume, id);
             return Answer.done(

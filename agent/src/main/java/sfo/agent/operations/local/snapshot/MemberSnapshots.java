@@ -34,10 +34,6 @@ import sfo.protocol.peer.SnapshotRequest;
 record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
-    SnapshotOperations.Listing list(GroupDefinition group, String volume) {
-        return list(group, volume, false);
-    }
-
     SnapshotOperations.Listing list(GroupDefinition group, String volume, boolean details) {
         String active = access.snapshot(group.name()).join().state().claim().appliance();
         boolean images = group.volume(volume)

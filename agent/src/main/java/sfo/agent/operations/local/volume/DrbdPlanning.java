@@ -117,7 +117,7 @@ record DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
         return access.survey(group.members()).thenApply(Prerequisites::tooOld).thenCompose(older -> {
             return !older.isEmpty()
                     ? refused(older)
-                    : replicas.surveyDrbd(group, draft).thenCompose(replies -> {
+                    : replicas.surveyDrbd(group.name(), group.members(), draft).thenCompose(replies -> {
                         List<Reason> faults = replies.stream()
                                 .flatMap(reply -> fault(reply).stream())
                                 .toList();
@@ -133,20 +133,16 @@ record DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
         });
     }
 
-    private CompletionStage<List<Reason>> olderAgents(GroupDefinition group, Feature needed) {
+    /** Why some members cannot give an existing volume a tunnel. */
+    CompletionStage<List<Reason>> againstEncryption(GroupDefinition group, Volume volume) {
         return access.survey(group.members())
                 .thenApply(surveys -> surveys.stream()
-                        .filter(survey -> !survey.supports(needed))
+                        .filter(survey -> !survey.supports(Feature.DRBD_ENCRYPTION_IN_PLACE))
                         .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
                                 "the agent on " + survey.appliance()
                                         + " is an older release that cannot do this with DRBD",
                                 "upgrade the agent on " + survey.appliance()))
-                        .toList());
-    }
-
-    /** Why some members cannot give an existing volume a tunnel. */
-    CompletionStage<List<Reason>> againstEncryption(GroupDefinition group, Volume volume) {
-        return olderAgents(group, Feature.DRBD_ENCRYPTION_IN_PLACE)
+                        .toList())
                 .thenCompose(older -> !older.isEmpty()
                         ? completedFuture(older)
                         : replicas.prepare(group.name(), group.members(), List.of(volume.withTunnel()), Action.CHECK)
@@ -201,7 +197,8 @@ record DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
         return access.survey(group.members())
                 .thenCompose(surveys -> surveys.size() < group.members().size()
                         ? completedFuture("")
-                        : replicas.surveyDrbd(group, volume).thenApply(DrbdPlanning::advice));
+                        : replicas.surveyDrbd(group.name(), group.members(), volume)
+                                .thenApply(DrbdPlanning::advice));
     }
 
     private static String advice(List<ReplicaCreated> replies) {

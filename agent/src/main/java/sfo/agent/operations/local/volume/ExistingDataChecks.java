@@ -37,7 +37,7 @@ record ExistingDataChecks(GroupsPart part, GroupAccess access, Replicas replicas
                                                 volume,
                                                 Path.of(device),
                                                 known.state().claim(),
-                                                call())))
+                                                Call.within(LIMIT))))
                         .exceptionally(e -> refused(unusable(access.self() + ": " + e.getMessage()))));
     }
 
@@ -76,7 +76,8 @@ record ExistingDataChecks(GroupsPart part, GroupAccess access, Replicas replicas
                 .ask(peer, group, volume, 0, 1)
                 .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .thenCombine(
-                        part.runner().blocking(() -> part.host().mirror().sums(group, volume, 0, 1, call())),
+                        part.runner()
+                                .blocking(() -> part.host().mirror().sums(group, volume, 0, 1, Call.within(LIMIT))),
                         (replica, kept) -> ExistingDataRules.sameDisk(peer, backing, kept, replica))
                 .exceptionally(e -> Optional.of(unusable(
                         peer + ": cannot verify that " + backing + " is not the device to keep: " + e.getMessage())));
@@ -89,9 +90,5 @@ record ExistingDataChecks(GroupsPart part, GroupAccess access, Replicas replicas
     private static Answer refused(Reason reason) {
         return Answer.refused(
                 "The volume cannot be created from existing data. No changes were made.", List.of(reason));
-    }
-
-    private static Call call() {
-        return Call.within(LIMIT);
     }
 }

@@ -169,11 +169,7 @@ public record Replicas(GroupsPart part, GroupAccess access) {
     }
 
     /** Each member's reply to a DRBD survey of the volume's backing. */
-    CompletionStage<List<ReplicaCreated>> surveyDrbd(GroupDefinition group, Volume volume) {
-        return surveyDrbd(group.name(), group.members(), volume);
-    }
-
-    private CompletionStage<List<ReplicaCreated>> surveyDrbd(String group, List<String> members, Volume volume) {
+    CompletionStage<List<ReplicaCreated>> surveyDrbd(String group, List<String> members, Volume volume) {
         MirrorMessage request = new MirrorMessage.PrepareReplica(access.self(), group, volume, Action.SURVEY_DRBD);
         return Stages.all(
                 members.stream().map(member -> ask(member, volume, request)).toList());
