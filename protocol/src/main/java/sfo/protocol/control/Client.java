@@ -1,5 +1,6 @@
 package sfo.protocol.control;
 
+import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -14,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +84,7 @@ public final class Client {
                 new FileInputStream(FileDescriptor.in),
                 new FileOutputStream(FileDescriptor.out),
                 new FileOutputStream(FileDescriptor.err));
-        Runtime.getRuntime().addShutdownHook(new Detached(client));
+        Runtime.getRuntime().addShutdownHook(client.new Detached());
         int exit;
         try {
             exit = client.run();
@@ -96,19 +96,13 @@ public final class Client {
     }
 
     /** A shutdown hook that runs only on Ctrl-C, because every other exit halts the JVM. */
-    private static final class Detached extends Thread {
-        private final Client client;
-
-        Detached(Client client) {
-            this.client = client;
-        }
-
+    private final class Detached extends Thread {
         @Override
         public void run() {
-            String text = client.detach;
+            String text = detach;
             if (text != null) {
                 try {
-                    print(client.err, "\n" + text + "\n");
+                    print(err, "\n" + text + "\n");
                 } catch (IOException e) {
                     // Standard error is closed, so exit without the message.
                     Runtime.getRuntime().halt(130);
@@ -128,7 +122,7 @@ public final class Client {
             }
             return converse(channel);
         } catch (NoAgent e) {
-            complain(e.text);
+            complain(String.valueOf(e.getMessage()));
             return ExitCode.NO_AGENT.code();
         }
     }
@@ -300,8 +294,7 @@ public final class Client {
 
     /** The next frame; null if the agent is gone. */
     private @Nullable Frame receive(SocketChannel channel) throws IOException {
-        byte[] line = new byte[256];
-        int length = 0;
+        ByteArrayOutputStream line = new ByteArrayOutputStream(256);
         while (true) {
             if (!buffer.hasRemaining()) {
                 buffer.clear();
@@ -314,15 +307,12 @@ public final class Client {
             }
             byte b = buffer.get();
             if (b == '\n') {
-                return Frame.read(new String(line, 0, length, StandardCharsets.UTF_8));
+                return Frame.read(line.toString(StandardCharsets.UTF_8));
             }
-            if (length == MAX_FRAME) {
+            if (line.size() == MAX_FRAME) {
                 throw new IOException("the agent at " + socket + " sent a line of more than " + MAX_FRAME + " bytes");
             }
-            if (length == line.length) {
-                line = Arrays.copyOf(line, 2 * length);
-            }
-            line[length++] = b;
+            line.write(b);
         }
     }
 
@@ -338,11 +328,8 @@ public final class Client {
     private static final class NoAgent extends IOException {
         private static final long serialVersionUID = 1L;
 
-        final String text;
-
         NoAgent(String text) {
             super(text);
-            this.text = text;
         }
     }
 }

@@ -63,13 +63,11 @@ public final class Frame {
 
     /** Returns the named string field, or {@code otherwise} if it is absent. */
     public String text(String name, String otherwise) {
-        Object value = fields.get(name);
-        return value instanceof String text ? text : otherwise;
+        return fields.get(name) instanceof String text ? text : otherwise;
     }
 
     public long number(String name, long otherwise) {
-        Object value = fields.get(name);
-        return value instanceof Number number ? number.longValue() : otherwise;
+        return fields.get(name) instanceof Number number ? number.longValue() : otherwise;
     }
 
     public boolean flag(String name) {

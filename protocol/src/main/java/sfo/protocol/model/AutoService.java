@@ -3,9 +3,6 @@ package sfo.protocol.model;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -45,10 +42,6 @@ public record AutoService(
         Optional<Boolean> secrets) {
     /** The days for which a new sync keeps its earlier states. */
     public static final int KEEP_DAYS = 30;
-
-    /** The timestamp in a snapshot's name. It sorts chronologically. */
-    private static final DateTimeFormatter STAMP =
-            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
 
     /**
      * The name of the plugin that covers the tools used by sync and tier services. A failover proceeds even if these
@@ -284,7 +277,7 @@ public record AutoService(
 
     /** Returns the name that this service gives to a snapshot taken at the given time. */
     public String snapshotAt(Instant at) {
-        return snapshotPrefix() + STAMP.format(at);
+        return snapshotPrefix() + SnapshotName.stamp(at);
     }
 
     /**
@@ -300,12 +293,6 @@ public record AutoService(
      */
     public Optional<Instant> took(String snapshot) {
         String prefix = snapshot.startsWith(snapshotPrefix()) ? snapshotPrefix() : name + "-";
-        try {
-            return snapshot.startsWith(prefix)
-                    ? Optional.of(STAMP.parse(snapshot.substring(prefix.length()), Instant::from))
-                    : Optional.empty();
-        } catch (DateTimeParseException another) {
-            return Optional.empty();
-        }
+        return snapshot.startsWith(prefix) ? SnapshotName.time(snapshot.substring(prefix.length())) : Optional.empty();
     }
 }

@@ -1,8 +1,5 @@
 package sfo.protocol.model;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 
@@ -17,11 +14,7 @@ public final class AutomaticMac {
     public static Mac of(String group, String slot, List<String> members) {
         String seed = group + "/" + slot + "/"
                 + String.join(",", members.stream().sorted().toList());
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(seed.getBytes(StandardCharsets.UTF_8));
-            return new Mac("02:" + HexFormat.ofDelimiter(":").formatHex(digest, 0, 5));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return new Mac(
+                "02:" + HexFormat.ofDelimiter(":").formatHex(HexFormat.of().parseHex(Sha256.of(seed)), 0, 5));
     }
 }

@@ -70,10 +70,7 @@ public record Cidr(InetAddress address, int prefix) {
 
     /** Parses an address and its mask, which is a prefix length or has the form {@code 255.255.255.0}. */
     public static Cidr of(String address, String mask) {
-        if (!mask.contains(".")) {
-            return parse(address + "/" + mask);
-        }
-        return parse(address + "/" + prefixLength(mask));
+        return parse(address + "/" + (mask.contains(".") ? prefixLength(mask) : mask));
     }
 
     private static int prefixLength(String mask) {

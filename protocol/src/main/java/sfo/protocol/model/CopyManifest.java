@@ -4,10 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -87,7 +84,7 @@ public record CopyManifest(
 
     /** The manifest's SHA-256, which distinguishes this run's copy from every other copy. */
     public String digest() {
-        return sha256(Json.bytes(this));
+        return Sha256.of(Json.bytes(this));
     }
 
     /** @throws Invalid if the text is not an unmodified manifest, as written by {@link #text} */
@@ -100,7 +97,7 @@ public record CopyManifest(
                         stored.path("format"),
                         FORMAT + "; a later release wrote this copy, so upgrade this appliance");
             }
-            if (!sha256(Json.bytes(stored.path("copy")))
+            if (!Sha256.of(Json.bytes(stored.path("copy")))
                     .equals(stored.path("sha256").asText())) {
                 throw new Invalid(
                         "checksum",
@@ -110,14 +107,6 @@ public record CopyManifest(
             return Json.read(Json.text(stored.path("copy")), CopyManifest.class);
         } catch (UncheckedIOException e) {
             throw new Invalid("content", text.length() + " characters", "the JSON that a sync service wrote");
-        }
-    }
-
-    private static String sha256(byte[] bytes) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
         }
     }
 

@@ -2,6 +2,7 @@ package sfo.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
@@ -24,11 +25,7 @@ public record Mac(@JsonValue String value) {
     }
 
     public byte[] octets() {
-        byte[] octets = new byte[6];
-        for (int i = 0; i < 6; i++) {
-            octets[i] = (byte) Integer.parseInt(value.substring(3 * i, 3 * i + 2), 16);
-        }
-        return octets;
+        return HexFormat.ofDelimiter(":").parseHex(value);
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The access rules and mount paths of an NFS share, decoded from its options.
@@ -101,7 +102,7 @@ public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3P
         if (!path.startsWith("/")
                 || UNSAFE.matcher(path).find()
                 || path.getBytes(StandardCharsets.UTF_8).length > LONGEST_PATH
-                || hasLongName(path)) {
+                || Stream.of(path.split("/")).anyMatch(name -> name.getBytes(StandardCharsets.UTF_8).length > 255)) {
             throw new Invalid(
                     "mount path",
                     text,
@@ -109,15 +110,6 @@ public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3P
                             + " bytes, without '.', '..', control characters or any of % \\ \" $ ` { } ; # ?");
         }
         return path;
-    }
-
-    private static boolean hasLongName(String path) {
-        for (String name : path.split("/", -1)) {
-            if (name.getBytes(StandardCharsets.UTF_8).length > 255) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** The distinct mount paths, with the NFSv3 path first. */

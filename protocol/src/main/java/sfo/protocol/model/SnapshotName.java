@@ -28,16 +28,11 @@ public record SnapshotName(String label, String kind, Instant takenAt) {
     /** Parses a stored name; empty if another tool took the snapshot. */
     public static Optional<SnapshotName> parse(String id) {
         Matcher parts = FORM.matcher(id);
-        try {
-            return parts.matches()
-                    ? Optional.of(new SnapshotName(
-                            parts.group(1).replace('.', '-'),
-                            Objects.requireNonNullElse(parts.group(2), ""),
-                            STAMP.parse(parts.group(3), Instant::from)))
-                    : Optional.empty();
-        } catch (DateTimeParseException notATime) {
+        if (!parts.matches()) {
             return Optional.empty();
         }
+        String kind = Objects.requireNonNullElse(parts.group(2), "");
+        return time(parts.group(3)).map(at -> new SnapshotName(parts.group(1).replace('.', '-'), kind, at));
     }
 
     /** A time as it appears in the names of snapshots and of a copy's states. */

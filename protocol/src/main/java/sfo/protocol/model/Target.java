@@ -16,16 +16,12 @@ public record Target(
         String export,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tunnelKey,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Integer> nodeId) {
-    public Target(String volume, String host, int port, String export, Optional<String> tunnelKey) {
-        this(volume, host, port, export, tunnelKey, Optional.empty());
-    }
-
     public Target(String volume, String host, int port, String export) {
-        this(volume, host, port, export, Optional.empty());
+        this(volume, host, port, export, Optional.empty(), Optional.empty());
     }
 
     public Target withTunnelKey(String key) {
-        return new Target(volume, host, port, export, Optional.of(key));
+        return new Target(volume, host, port, export, Optional.of(key), Optional.empty());
     }
 
     public Target withNodeId(int id) {

@@ -1,14 +1,11 @@
 package sfo.protocol.plan;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Sha256;
 
 /**
  * The steps that make {@code appliance} serve {@code group}. A plan is computed once and stored. An undo reverts its
@@ -31,12 +28,7 @@ public record Plan(String group, String appliance, String from, List<Step> steps
      */
     @JsonIgnore
     public String hash() {
-        try {
-            String text = Json.text(this).replaceAll("\"claim\":\\{[^}]*}", "\"claim\":{}");
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest, 0, 6);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return Sha256.of(Json.text(this).replaceAll("\"claim\":\\{[^}]*}", "\"claim\":{}"))
+                .substring(0, 12);
     }
 }
