@@ -185,8 +185,7 @@ public final class Section {
                 return value;
             }
         } catch (ConfigException.BadValue | ConfigException.WrongType e) {
-            problem(key, expected);
-            return least;
+            // Reported below, like a value that is too small.
         }
         problem(key, expected);
         return least;
@@ -224,12 +223,19 @@ public final class Section {
 
     public Section section(String key) {
         known.add(key);
-        ConfigValue value = object.get(key);
-        if (value instanceof ConfigObject inner) {
+        if (object.get(key) instanceof ConfigObject inner) {
             return new Section(file, at + key + ".", inner, problems);
         }
-        note(value, key, value == null ? NOTHING : shown(value), "an object: " + key + " { … }");
+        problem(key, "an object: " + key + " { … }");
         return new Section(file, at + key + ".", ConfigFactory.empty().root(), new ArrayList<>());
+    }
+
+    /** Reads a nested object, and then reports the keys that {@code read} did not ask for. */
+    <T> T section(String key, Function<Section, T> read) {
+        Section inner = section(key);
+        T result = read.apply(inner);
+        inner.unknownKeys();
+        return result;
     }
 
     List<Section> sections(String key, String expected) {
@@ -356,7 +362,7 @@ public final class Section {
     }
 
     private <T> Optional<T> scalar(ConfigValue value, String key, Function<String, T> read) {
-        if (value instanceof ConfigObject || value instanceof ConfigList || value.valueType() == ConfigValueType.NULL) {
+        if (!isScalar(value)) {
             note(value, key, shown(value), "a single value");
             return Optional.empty();
         }
@@ -370,14 +376,17 @@ public final class Section {
         }
     }
 
+    private static boolean isScalar(ConfigValue value) {
+        return !(value instanceof ConfigObject
+                || value instanceof ConfigList
+                || value.valueType() == ConfigValueType.NULL);
+    }
+
     private String text(String key, String expected, UnaryOperator<String> rule) {
         known.add(key);
         ConfigValue value = object.get(key);
-        if (value == null
-                || value.valueType() == ConfigValueType.OBJECT
-                || value.valueType() == ConfigValueType.LIST
-                || value.valueType() == ConfigValueType.NULL) {
-            note(value, key, value == null ? NOTHING : shown(value), expected);
+        if (value == null || !isScalar(value)) {
+            problem(key, expected);
             return NOTHING;
         }
         String text = String.valueOf(value.unwrapped());
@@ -395,11 +404,10 @@ public final class Section {
 
     private List<ConfigValue> list(String key, String expected) {
         known.add(key);
-        ConfigValue value = object.get(key);
-        if (value instanceof ConfigList list) {
+        if (object.get(key) instanceof ConfigList list) {
             return list;
         }
-        note(value, key, value == null ? NOTHING : shown(value), expected);
+        problem(key, expected);
         return List.of();
     }
 

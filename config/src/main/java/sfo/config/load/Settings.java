@@ -122,6 +122,15 @@ public record Settings(
      */
     public record Fence(String agent, Map<String, String> options, Optional<Path> secrets, Duration limit) {}
 
+    public Optional<Peer> peer(String name) {
+        return peers.stream().filter(peer -> peer.appliance().equals(name)).findFirst();
+    }
+
+    /** The peer with this name, unless it is a witness. */
+    public Optional<Peer> server(String name) {
+        return peer(name).filter(peer -> !peer.witness());
+    }
+
     /** The appliances for which this one has a fence device. */
     public List<String> fenceable() {
         return peers.stream()

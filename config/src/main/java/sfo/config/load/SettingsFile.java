@@ -129,9 +129,10 @@ public final class SettingsFile {
         if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET) {
             sfo.problem("socket", "a path of at most " + LONGEST_SOCKET + " bytes; the full path is " + socket);
         }
-        Settings.Endpoint endpoint = endpoint(sfo.section("endpoint"));
-        Settings.Tls tls = tls(sfo.section("tls"));
-        Settings.Joining joining = joining(sfo.section("join"), endpoint);
+        Settings.Endpoint endpoint = sfo.section("endpoint", SettingsFile::endpoint);
+        Settings.Tls tls = sfo.section(
+                "tls", it -> new Settings.Tls(it.path("key"), it.path("certificate"), it.path("authority")));
+        Settings.Joining joining = sfo.section("join", it -> joining(it, endpoint));
         List<Settings.Peer> peers = peers(sfo, appliance, endpoint, joining.peersFile());
         String mirrorAddress = sfo.address("mirror-address");
         List<String> witnesses = sfo.addresses("witnesses");
@@ -141,10 +142,8 @@ public final class SettingsFile {
                     "addresses of other hosts; this appliance's own address responds even when its link is down");
         }
         List<String> allowedUnits = allowedUnits(sfo);
-        Section adapters = sfo.section("adapters");
-        Settings.Adapters chosen = new Settings.Adapters(adapters.optionalPath("embedded"));
-        adapters.unknownKeys();
-        Settings.Backups backups = backups(sfo.section("backups"));
+        Settings.Adapters chosen = sfo.section("adapters", it -> new Settings.Adapters(it.optionalPath("embedded")));
+        Settings.Backups backups = sfo.section("backups", SettingsFile::backups);
         boolean witness = sfo.has("witness") && sfo.flag("witness");
         if (asWitness && !witness) {
             sfo.problem("witness", "true, because the agent was started with --witness");
@@ -210,7 +209,6 @@ public final class SettingsFile {
                 section.problem("port", "a port other than endpoint.port and endpoint.hello-port");
             }
         }
-        section.unknownKeys();
         return joining;
     }
 
@@ -220,15 +218,7 @@ public final class SettingsFile {
         if (endpoint.port() == endpoint.helloPort()) {
             section.problem("hello-port", "a port other than endpoint.port");
         }
-        section.unknownKeys();
         return endpoint;
-    }
-
-    private static Settings.Tls tls(Section section) {
-        Settings.Tls tls =
-                new Settings.Tls(section.path("key"), section.path("certificate"), section.path("authority"));
-        section.unknownKeys();
-        return tls;
     }
 
     private List<Settings.Peer> peers(
@@ -268,19 +258,17 @@ public final class SettingsFile {
         String mirrorAddress = section.has("mirror-address") ? section.address("mirror-address") : host;
         boolean witness = section.has("witness") && section.flag("witness");
         Optional<Settings.Fence> fence =
-                section.has("fence") ? Optional.of(fence(section.section("fence"))) : Optional.empty();
+                section.has("fence") ? Optional.of(section.section("fence", SettingsFile::fence)) : Optional.empty();
         section.unknownKeys();
         return new Settings.Peer(name, host, port, helloPort, mirrorAddress, witness, fence);
     }
 
     private static Settings.Fence fence(Section section) {
-        Settings.Fence fence = new Settings.Fence(
+        return new Settings.Fence(
                 section.word("agent", FENCE_AGENT, "a program from the fence-agents package, such as fence_ipmilan"),
                 section.has("options") ? fenceOptions(section.section("options")) : Map.of(),
                 section.optionalPath("secrets"),
                 section.has("limit") ? section.duration("limit", Duration.ofSeconds(1)) : Duration.ofMinutes(1));
-        section.unknownKeys();
-        return fence;
     }
 
     private static Map<String, String> fenceOptions(Section section) {
@@ -315,11 +303,9 @@ public final class SettingsFile {
     }
 
     private static Settings.Backups backups(Section section) {
-        Settings.Backups backups = new Settings.Backups(
+        return new Settings.Backups(
                 section.duration("every", Duration.ofSeconds(1)),
                 section.number("keep", 2, 10_000, "the number of backups to keep, 2 to 10000"),
                 section.duration("verify-every", Duration.ofSeconds(1)));
-        section.unknownKeys();
-        return backups;
     }
 }

@@ -161,7 +161,7 @@ public final class StandaloneFile {
                         ConfigParseOptions.defaults()
                                 .setSyntax(ConfigSyntax.CONF)
                                 .setOriginDescription(file.toString())
-                                .setIncluder(new NoIncludes(text)));
+                                .setIncluder(new NoIncludes(this, text)));
             }
         } catch (ConfigException e) {
             int line = Optional.ofNullable(e.origin())
@@ -175,14 +175,8 @@ public final class StandaloneFile {
         }
     }
 
-    private final class NoIncludes
+    private record NoIncludes(StandaloneFile reader, String text)
             implements ConfigIncluder, ConfigIncluderFile, ConfigIncluderURL, ConfigIncluderClasspath {
-        private final String text;
-
-        NoIncludes(String text) {
-            this.text = text;
-        }
-
         @Override
         public ConfigIncluder withFallback(ConfigIncluder fallback) {
             return this;
@@ -193,7 +187,7 @@ public final class StandaloneFile {
             long before = text.lines()
                     .takeWhile(line -> !line.matches("[^#]*\\binclude\\s.*"))
                     .count();
-            throw error((int) before + 1, "include", what, "no include; put everything into this file");
+            throw reader.error((int) before + 1, "include", what, "no include; put everything into this file");
         }
 
         @Override
