@@ -3,12 +3,12 @@ package sfo.agent.backup;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.agent.rules.backup.BadBackup;
@@ -22,8 +22,8 @@ final class BackupIndex {
     private final Map<String, TreeMap<BackupRef, Kept>> index = new HashMap<>();
 
     void putGood(BackupHeader header, Inventory inventory) {
-        Set<String> groups = new HashSet<>();
-        inventory.groups().stream().map(GroupDefinition::name).forEach(groups::add);
+        Set<String> groups =
+                inventory.groups().stream().map(GroupDefinition::name).collect(Collectors.toSet());
         put(new Kept(header.ref(), header.made(), header.sha256(), header.bytes(), groups, true, ""));
     }
 

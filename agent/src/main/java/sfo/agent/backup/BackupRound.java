@@ -8,7 +8,6 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import akka.pattern.StatusReply;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -118,10 +117,7 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
     }
 
     private Behavior<Command> end() {
-        List<Backups.Outcome> all = outcomes.values().stream()
-                .sorted(Comparator.comparing(Backups.Outcome::peer))
-                .toList();
-        replyTo.tell(StatusReply.success(new Backups.Sent(ref, all)));
+        replyTo.tell(StatusReply.success(new Backups.Sent(ref, List.copyOf(outcomes.values()))));
         return Behaviors.stopped();
     }
 }

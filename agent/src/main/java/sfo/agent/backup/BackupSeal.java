@@ -15,6 +15,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import sfo.agent.tls.Certificates;
 import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.protocol.model.ConfigBackup;
@@ -30,16 +31,11 @@ final class BackupSeal {
     private final X509Certificate certificate;
     private final List<X509Certificate> authorities;
 
-    private BackupSeal(PrivateKey key, X509Certificate certificate, List<X509Certificate> authorities) {
-        this.key = key;
-        this.certificate = certificate;
-        this.authorities = authorities;
-    }
-
     /** @throws IOException if a file can't be read or is invalid; the message names it */
-    static BackupSeal load(Settings.Tls tls) throws IOException {
-        List<X509Certificate> own = certificates(tls.certificate());
-        return new BackupSeal(key(tls.key()), own.get(0), certificates(tls.authority()));
+    BackupSeal(Settings.Tls tls) throws IOException {
+        certificate = certificates(tls.certificate()).getFirst();
+        key = key(tls.key());
+        authorities = certificates(tls.authority());
     }
 
     String sign(String header) throws GeneralSecurityException {
@@ -112,10 +108,8 @@ final class BackupSeal {
     }
 
     private static List<X509Certificate> certificates(Path file) throws IOException {
-        try (var in = Files.newInputStream(file)) {
-            List<X509Certificate> found = CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
-                    .map(X509Certificate.class::cast)
-                    .toList();
+        try {
+            List<X509Certificate> found = Certificates.readAll(file);
             if (found.isEmpty()) {
                 throw new IOException(file + ": expected a certificate as PEM, found none");
             }

@@ -66,7 +66,7 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
 
     private record Next(ProducerController.RequestNext<BackupMessage> request) implements Command {}
 
-    private record Confirmed(long number) implements Command {}
+    private record Confirmed() implements Command {}
 
     private record Supplied(BackupRef ref, BackupMessage.Parts parts) implements Command {}
 
@@ -145,7 +145,7 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
                     return Behaviors.same();
                 }),
                 "wire");
-        this.confirmations = context.messageAdapter(Long.class, Confirmed::new);
+        this.confirmations = context.messageAdapter(Long.class, _ -> new Confirmed());
         this.producer = startProducer();
         timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, pace.hello());
     }

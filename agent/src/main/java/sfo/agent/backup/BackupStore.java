@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.ops.exec.Durable;
 import sfo.protocol.model.BackupRef;
 
 /**
@@ -75,7 +76,7 @@ final class BackupStore {
                 LOG.info("config backup {} ({}) was deleted", ref, suffix);
             }
         }
-        sync(parent(file(ref, "json")));
+        Durable.sync(parent(file(ref, "json")));
     }
 
     private Optional<Entry> entry(BackupRef ref, Path file) throws IOException {
@@ -101,7 +102,7 @@ final class BackupStore {
     private void setAside(BackupRef ref, Path file, String why) throws IOException {
         LOG.warn("config backup {} is invalid and was moved to {}: {}", ref, file(ref, "bad"), why);
         Files.move(file, file(ref, "bad"), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        sync(parent(file));
+        Durable.sync(parent(file));
         try {
             Files.writeString(file(ref, "why"), why + "\n");
         } catch (IOException e) {
@@ -122,7 +123,7 @@ final class BackupStore {
             throw new IOException("cannot write " + target + " (" + bytes.length + " bytes): " + e.getMessage(), e);
         }
         Files.move(aside, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        sync(parent(target));
+        Durable.sync(parent(target));
     }
 
     /** Deletes a partly written file. On a full disk, it would take the space that the next attempt needs. */
@@ -137,14 +138,7 @@ final class BackupStore {
     private static void createDirectory(Path made) throws IOException {
         if (!Files.isDirectory(made)) {
             Files.createDirectories(made);
-            sync(parent(made));
-        }
-    }
-
-    /** Syncs a directory, which makes the renames in it durable. */
-    private static void sync(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
+            Durable.sync(parent(made));
         }
     }
 

@@ -51,7 +51,7 @@ final class BackupVault {
         this.settings = settings;
         this.clock = clock;
         this.store = new BackupStore(settings.data().resolve("backups"));
-        this.seal = BackupSeal.load(settings.tls());
+        this.seal = new BackupSeal(settings.tls());
         for (BackupStore.Entry entry : store.list()) {
             entry.bad().ifPresentOrElse(why -> index.putBad(entry.ref(), why), () -> check(entry.ref()));
         }
@@ -139,7 +139,11 @@ final class BackupVault {
 
     /** The parts of one of our backups that a peer has requested. */
     BackupMessage.Parts supply(BackupRef ref, List<Integer> wanted) throws IOException, BadBackup {
-        Loaded loaded = loadIfKept(ref);
+        // The backup may have expired since it was requested. Loading it would then mark it as damaged.
+        if (index.of(ref.appliance()).stream().noneMatch(kept -> kept.ref().equals(ref))) {
+            throw new BadBackup("config backup " + ref + " has expired; see: sfo backup list");
+        }
+        Loaded loaded = load(ref);
         ConfigBackup backup = loaded.backup();
         List<String> parts = BackupParts.split(backup.payload(), loaded.header().parts());
         Map<Integer, String> supplied = wanted.stream()
@@ -275,14 +279,6 @@ final class BackupVault {
             }
         }
         return texts;
-    }
-
-    /** Loads a backup that may have expired since it was requested. An expired backup is not marked as damaged. */
-    private Loaded loadIfKept(BackupRef ref) throws IOException, BadBackup {
-        if (index.of(ref.appliance()).stream().noneMatch(kept -> kept.ref().equals(ref))) {
-            throw new BadBackup("config backup " + ref + " has expired; see: sfo backup list");
-        }
-        return load(ref);
     }
 
     /** Reads and verifies a backup. If it is damaged, sets it aside and throws. */

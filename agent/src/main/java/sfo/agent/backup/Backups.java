@@ -115,8 +115,6 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                 new Pace(Duration.ofSeconds(15), Duration.ofSeconds(46), Duration.ofSeconds(3), Duration.ofSeconds(60));
     }
 
-    private record Start() implements Command {}
-
     private record TimeToMake() implements Command {}
 
     private record TimeToVerify() implements Command {}
@@ -152,7 +150,6 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         this.settings = settings;
         this.pace = pace;
         this.clock = clock;
-        ActorRef<Command> self = context.getSelf();
         this.vault = new SerialVault(
                 context.getSystem().dispatchers().lookup(DispatcherSelector.blocking()),
                 () -> new BackupVault(settings, clock));
@@ -160,7 +157,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         linkNewPeers();
         timers.startTimerWithFixedDelay(new TimeToMake(), settings.backups().every());
         timers.startTimerWithFixedDelay(new TimeToVerify(), settings.backups().verifyEvery());
-        self.tell(new Start());
+        offerNewest();
     }
 
     private void linkNewPeers() {
@@ -174,73 +171,76 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         }
     }
 
-    private Behavior<Command> onPeerAdded() {
-        linkNewPeers();
-        return onStart();
-    }
-
     @Override
     public Receive<Command> createReceive() {
-        return newReceiveBuilder()
-                .onMessage(Start.class, m -> onStart())
-                .onMessage(PeerAdded.class, m -> onPeerAdded())
-                .onMessage(InventoryChanged.class, this::onInventoryChanged)
-                .onMessage(BackupNow.class, m -> make(true, Optional.of(m.replyTo())))
-                .onMessage(TimeToMake.class, m -> make(true, Optional.empty()))
-                .onMessage(Made.class, this::onMade)
-                .onMessage(NotMade.class, this::onNotMade)
-                .onMessage(PeerState.class, m -> onPeerState(m.state()))
-                .onMessage(SetBack.class, this::onSetBack)
-                .onMessage(RoundOver.class, m -> onRoundOver(m.round()))
-                .onMessage(TimeToVerify.class, m -> onTimeToVerify())
-                .onMessage(Undelivered.class, this::onUndelivered)
-                .onMessage(ListAll.class, this::onListAll)
-                .onMessage(Show.class, m -> answer(m.replyTo(), v -> v.show(m.appliance(), m.sequence())))
-                .onMessage(Export.class, m -> answer(m.replyTo(), v -> v.export(m.appliance(), m.sequence())))
-                .onMessage(Read.class, m -> answer(m.replyTo(), v -> v.read(m.text(), m.trustSigner())))
-                .onMessage(VerifyNow.class, m -> answer(m.replyTo(), BackupVault::verify))
-                .onMessage(NewestFor.class, m -> answer(m.replyTo(), v -> v.choose(m.appliance(), m.group())))
-                .onMessage(Logged.class, this::onLogged)
-                .build();
+        return newReceiveBuilder().onAnyMessage(this::onCommand).build();
     }
 
-    /** Offers the newest stored backup to the peers, without waiting for a change. */
-    private Behavior<Command> onStart() {
-        getContext()
-                .pipeToSelf(
-                        vault.ask(BackupVault::newestOwn),
-                        (header, failed) -> failed == null
-                                ? new Made(header, Optional.empty())
-                                : new NotMade(SerialVault.reason(failed), Optional.empty()));
+    private Behavior<Command> onCommand(Command command) {
+        switch (command) {
+            case PeerAdded _ -> {
+                linkNewPeers();
+                offerNewest();
+            }
+            case InventoryChanged m -> {
+                inventory = Optional.of(m.inventory());
+                make(false, Optional.empty());
+            }
+            case BackupNow m -> make(true, Optional.of(m.replyTo()));
+            case TimeToMake _ -> make(true, Optional.empty());
+            case Made m -> onMade(m);
+            case NotMade m -> onNotMade(m);
+            case PeerState m -> onPeerState(m.state());
+            case SetBack m -> onSetBack(m);
+            case RoundOver m -> rounds.remove(m.round());
+            case TimeToVerify _ ->
+                getContext()
+                        .pipeToSelf(
+                                vault.ask(BackupVault::verify),
+                                (_, failed) -> new Logged(failed == null ? "" : SerialVault.reason(failed)));
+            case Undelivered m -> onUndelivered(m);
+            case ListAll m -> onListAll(m);
+            case Show m -> answer(m.replyTo(), v -> v.show(m.appliance(), m.sequence()));
+            case Export m -> answer(m.replyTo(), v -> v.export(m.appliance(), m.sequence()));
+            case Read m -> answer(m.replyTo(), v -> v.read(m.text(), m.trustSigner()));
+            case VerifyNow m -> answer(m.replyTo(), BackupVault::verify);
+            case NewestFor m -> answer(m.replyTo(), v -> v.choose(m.appliance(), m.group()));
+            case Logged(String text)
+            when !text.isEmpty() -> getContext().getLog().error("config backups: {}", text);
+            case Logged _ -> {}
+        }
         return this;
     }
 
-    private Behavior<Command> onInventoryChanged(InventoryChanged message) {
-        inventory = Optional.of(message.inventory());
-        return make(false, Optional.empty());
-    }
-
-    private Behavior<Command> make(boolean always, Optional<ActorRef<StatusReply<Sent>>> replyTo) {
+    private void make(boolean always, Optional<ActorRef<StatusReply<Sent>>> replyTo) {
         if (inventory.isEmpty()) {
             replyTo.ifPresent(
                     r -> r.tell(
                             StatusReply.error(
                                     settings.appliance()
                                             + " has not read its own configuration yet, so there is nothing to back up: try again in a moment")));
-            return this;
+            return;
         }
         Inventory now = inventory.get();
         Optional<BackupRef> above = atPeers;
+        offer(v -> v.make(now, always, above), replyTo);
+    }
+
+    /** Offers the newest stored backup to the peers, without waiting for a change. */
+    private void offerNewest() {
+        offer(BackupVault::newestOwn, Optional.empty());
+    }
+
+    private void offer(SerialVault.Work<Optional<BackupHeader>> backup, Optional<ActorRef<StatusReply<Sent>>> replyTo) {
         getContext()
                 .pipeToSelf(
-                        vault.ask(v -> v.make(now, always, above)),
+                        vault.ask(backup),
                         (header, failed) -> failed == null
                                 ? new Made(header, replyTo)
                                 : new NotMade(SerialVault.reason(failed), replyTo));
-        return this;
     }
 
-    private Behavior<Command> onMade(Made made) {
+    private void onMade(Made made) {
         fault = "";
         made.header().ifPresent(header -> {
             offered = Optional.of(header.ref());
@@ -255,19 +255,17 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                 links.values().forEach(link -> link.tell(new BackupSender.Probe()));
             });
         });
-        return this;
     }
 
-    private Behavior<Command> onNotMade(NotMade not) {
+    private void onNotMade(NotMade not) {
         fault = not.reason();
         getContext().getLog().error("failed to create a config backup: {}", not.reason());
         not.replyTo()
                 .ifPresent(r -> r.tell(StatusReply.error("failed to create a config backup: " + not.reason()
                         + "; earlier backups are not affected; see: sfo backup list")));
-        return this;
     }
 
-    private Behavior<Command> onPeerState(BackupSender.State state) {
+    private void onPeerState(BackupSender.State state) {
         peers.put(state.peer(), state);
         trackDelivery();
         rounds.forEach(r -> r.tell(new BackupRound.PeerIs(state)));
@@ -279,7 +277,6 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                             vault.ask(v -> v.wasSetBack(ref, copy.sha256())),
                             (setBack, failed) -> failed == null && setBack ? new SetBack(ref) : new Logged(""));
         }
-        return this;
     }
 
     private void trackDelivery() {
@@ -289,7 +286,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                 delivered ? OptionalLong.empty() : OptionalLong.of(undeliveredSince.orElse(System.nanoTime()));
     }
 
-    private Behavior<Command> onUndelivered(Undelivered question) {
+    private void onUndelivered(Undelivered question) {
         boolean overdue = undeliveredSince.stream()
                 .anyMatch(since -> System.nanoTime() - since > pace.hello().toNanos());
         question.replyTo()
@@ -301,11 +298,10 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                                         "to see each peer's answer, on " + settings.appliance()
                                                 + ", run: sfo backup now"))
                                 : List.of());
-        return this;
     }
 
     /** Starts a new epoch, because a peer's later backup shows that this appliance's disk was lost or rolled back. */
-    private Behavior<Command> onSetBack(SetBack message) {
+    private void onSetBack(SetBack message) {
         if (atPeers.isEmpty() || atPeers.get().compareTo(message.atPeer()) < 0) {
             atPeers = Optional.of(message.atPeer());
             getContext()
@@ -313,44 +309,22 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                     .warn(
                             "a peer has config backup {}, which this appliance does not know; starting a new backup epoch",
                             message.atPeer());
-            return make(true, Optional.empty());
+            make(true, Optional.empty());
         }
-        return this;
     }
 
-    private Behavior<Command> onRoundOver(ActorRef<BackupRound.Command> round) {
-        rounds.remove(round);
-        return this;
-    }
-
-    private Behavior<Command> onTimeToVerify() {
-        getContext()
-                .pipeToSelf(
-                        vault.ask(BackupVault::verify),
-                        (done, failed) -> new Logged(failed == null ? "" : SerialVault.reason(failed)));
-        return this;
-    }
-
-    private Behavior<Command> onListAll(ListAll message) {
+    private void onListAll(ListAll message) {
         List<BackupSender.State> states = List.copyOf(peers.values());
         String lastFault = fault;
-        return answer(
+        answer(
                 message.replyTo(),
                 v -> BackupList.of(settings.appliance(), v.all(), states, lastFault, clock.instant()));
     }
 
-    private Behavior<Command> onLogged(Logged logged) {
-        if (!logged.text().isEmpty()) {
-            getContext().getLog().error("config backups: {}", logged.text());
-        }
-        return this;
-    }
-
-    private <T> Behavior<Command> answer(ActorRef<StatusReply<T>> replyTo, SerialVault.Work<T> work) {
+    private <T> void answer(ActorRef<StatusReply<T>> replyTo, SerialVault.Work<T> work) {
         getContext().pipeToSelf(vault.ask(work), (done, failed) -> {
             replyTo.tell(failed == null ? StatusReply.success(done) : StatusReply.error(SerialVault.reason(failed)));
             return new Logged("");
         });
-        return this;
     }
 }

@@ -10,7 +10,6 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import java.util.List;
 import java.util.Optional;
 import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.protocol.peer.BackupMessage;
@@ -34,7 +33,7 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
 
     private record Delivered(ConsumerController.Delivery<BackupMessage> delivery) implements Command {}
 
-    private record Done(List<BackupMessage> answers, Optional<ActorRef<ConsumerController.Confirmed>> confirmTo)
+    private record Done(BackupMessage answer, Optional<ActorRef<ConsumerController.Confirmed>> confirmTo)
             implements Command {}
 
     private record Failed(String reason) implements Command {}
@@ -54,15 +53,24 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
 
     @Override
     public Receive<Command> createReceive() {
-        return newReceiveBuilder()
-                .onMessage(Hello.class, this::onHello)
-                .onMessage(Delivered.class, this::onDelivered)
-                .onMessage(Done.class, this::onDone)
-                .onMessage(Failed.class, this::onFailed)
-                .build();
+        return newReceiveBuilder().onAnyMessage(this::onCommand).build();
     }
 
-    private Behavior<Command> onHello(Hello hello) {
+    private Behavior<Command> onCommand(Command command) {
+        switch (command) {
+            case Hello hello -> onHello(hello);
+            case Delivered(var delivery) -> onDelivered(delivery.message(), delivery.confirmTo());
+            case Done done -> {
+                wire.tell(done.answer(), akka.actor.ActorRef.noSender());
+                done.confirmTo().ifPresent(c -> c.tell(ConsumerController.confirmed()));
+            }
+            case Failed(String reason) ->
+                getContext().getLog().error("cannot store config backups on this appliance: {}", reason);
+        }
+        return this;
+    }
+
+    private void onHello(Hello hello) {
         if (hello.fresh()) {
             consumer.ifPresent(getContext()::stop);
             consumer = Optional.of(startConsumer(hello.producer()));
@@ -71,14 +79,11 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
                 .pipeToSelf(
                         vault.ask(this::holds),
                         (holds, failed) -> failed == null
-                                ? new Done(List.of(holds), Optional.empty())
+                                ? new Done(holds, Optional.empty())
                                 : new Failed(SerialVault.reason(failed)));
-        return this;
     }
 
-    private Behavior<Command> onDelivered(Delivered message) {
-        ActorRef<ConsumerController.Confirmed> confirmTo = message.delivery().confirmTo();
-        BackupMessage received = message.delivery().message();
+    private void onDelivered(BackupMessage received, ActorRef<ConsumerController.Confirmed> confirmTo) {
         if (received instanceof BackupMessage.Offer offer) {
             handle(
                     offer.epoch(),
@@ -98,7 +103,6 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
                     .warn("ignoring a backup delivery from {} of unexpected type {}", peer, received.getClass());
             confirmTo.tell(ConsumerController.confirmed());
         }
-        return this;
     }
 
     /**
@@ -110,23 +114,10 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
             ActorRef<ConsumerController.Confirmed> confirmTo,
             SerialVault.Work<BackupMessage> work) {
         getContext().pipeToSelf(vault.ask(work), (answer, failed) -> {
-            if (failed == null) {
-                return new Done(List.of(answer), Optional.of(confirmTo));
-            }
-            BackupMessage refused = new BackupMessage.Refused(epoch, sequence, SerialVault.reason(failed));
-            return new Done(List.of(refused), Optional.of(confirmTo));
+            BackupMessage reply =
+                    failed == null ? answer : new BackupMessage.Refused(epoch, sequence, SerialVault.reason(failed));
+            return new Done(reply, Optional.of(confirmTo));
         });
-    }
-
-    private Behavior<Command> onDone(Done done) {
-        done.answers().forEach(a -> wire.tell(a, akka.actor.ActorRef.noSender()));
-        done.confirmTo().ifPresent(c -> c.tell(ConsumerController.confirmed()));
-        return this;
-    }
-
-    private Behavior<Command> onFailed(Failed failed) {
-        getContext().getLog().error("cannot store config backups on this appliance: {}", failed.reason());
-        return this;
     }
 
     private BackupMessage holds(BackupVault open) {

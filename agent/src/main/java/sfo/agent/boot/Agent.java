@@ -3,11 +3,11 @@ package sfo.agent.boot;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.AskPattern;
+import akka.actor.typed.javadsl.Behaviors;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +65,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
      */
     public static Agent start(PeerRegistry registry, List<Part> parts) {
         Settings settings = registry.settings();
-        Credentials credentials = Credentials.load(settings.tls(), settings.appliance());
+        Credentials credentials = new Credentials(settings.tls(), settings.appliance());
         DataDirectory data = DataDirectory.open(settings.data());
         try {
             Optional<JournalRepair> repair = Journal.check(settings.data(), settings.appliance(), settings.witness());
@@ -95,7 +95,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         peers = new PeerMessenger(settings.peers(), this::system);
         Settings.Endpoint at = settings.endpoint();
         try {
-            helloServer = HelloServer.start(at.host(), at.helloPort(), tls, this::self);
+            helloServer = new HelloServer(at.host(), at.helloPort(), tls, this::self);
         } catch (IOException e) {
             throw cannotListen(at.host(), at.helloPort(), e);
         }
@@ -113,7 +113,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
             return Optional.empty();
         }
         try {
-            return Optional.of(HelloServer.start(
+            return Optional.of(new HelloServer(
                     settings.mirrorAddress(), settings.endpoint().helloPort(), tls, this::self));
         } catch (IOException e) {
             log.warn(
@@ -153,7 +153,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         tellActorsOfPeers();
     }
 
-    void tellActorsOfPeers() {
+    private void tellActorsOfPeers() {
         ActorRef<Membership.Command> now = membership;
         if (now != null) {
             now.tell(new Membership.PeerAdded());
@@ -174,9 +174,29 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
                 e);
     }
 
+    /**
+     * {@code /user/agent}: the parent of {@code membership}, {@code joiner} and the parts' actors. If {@code membership} or
+     * {@code joiner} fails, the actor system terminates and the agent starts a new one.
+     */
     private Behavior<Void> guardian() {
-        return Guardian.create(
-                this, parts, Membership.create(settings, hellos, systems::sees), actor -> membership = actor);
+        return Behaviors.setup(root -> {
+            root.watch(root.spawn(Behaviors.setup(this::spawnActors), "agent"));
+            return Behaviors.ignore();
+        });
+    }
+
+    private Behavior<Void> spawnActors(ActorContext<Void> context) {
+        ActorRef<Membership.Command> members =
+                context.spawn(Membership.create(settings, hellos, systems::sees), "membership");
+        context.watch(members);
+        membership = members;
+        parts.forEach(part -> part.start(context, this));
+        // Send the peer list again: a peer may have joined after an actor read the settings, but before it could
+        // receive notifications.
+        tellActorsOfPeers();
+        // Join last, so that the parts' actors exist before peers can send to them.
+        context.watch(context.spawn(GroupJoiner.create(this), "joiner"));
+        return Behaviors.ignore();
     }
 
     @Override
@@ -198,23 +218,12 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     }
 
     @Override
-    public void inCluster(Hello.Cluster joined) {
-        systems.joined(Optional.of(joined));
-    }
-
-    @Override
-    public void inNoCluster() {
-        systems.joined(Optional.empty());
+    public void inCluster(Optional<Hello.Cluster> joined) {
+        systems.joined(joined);
     }
 
     void beforeStop() {
-        lastFirst().forEach(Part::beforeStop);
-    }
-
-    private List<Part> lastFirst() {
-        List<Part> all = new ArrayList<>(parts);
-        Collections.reverse(all);
-        return all;
+        parts.reversed().forEach(Part::beforeStop);
     }
 
     /**
@@ -224,7 +233,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     @Override
     public void close() {
         systems.end();
-        lastFirst().forEach(Agent::closed);
+        parts.reversed().forEach(Agent::closed);
         hellos.close();
         helloServer.close();
         storageServer.ifPresent(HelloServer::close);

@@ -1,6 +1,5 @@
 package sfo.agent.boot;
 
-import akka.actor.typed.javadsl.ActorContext;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,11 +42,6 @@ final class JoinPart implements Part {
     @Override
     public List<PeerEndpoint<?>> endpoints() {
         return endpoints;
-    }
-
-    @Override
-    public void start(ActorContext<?> context, AgentContext agent) {
-        // This part has no actors.
     }
 
     @Override

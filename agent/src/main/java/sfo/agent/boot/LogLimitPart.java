@@ -1,6 +1,5 @@
 package sfo.agent.boot;
 
-import akka.actor.typed.javadsl.ActorContext;
 import org.slf4j.LoggerFactory;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
@@ -26,7 +25,4 @@ record LogLimitPart(Host host) implements Part {
                     .warn("Cannot limit the size of the servers' logs: {}", e.getMessage());
         }
     }
-
-    @Override
-    public void start(ActorContext<?> context, AgentContext agent) {}
 }

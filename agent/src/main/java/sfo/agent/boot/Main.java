@@ -114,16 +114,11 @@ public final class Main implements Runnable {
     }
 
     /**
-     * Runs an agent until the JVM receives SIGTERM or SIGINT, and then exits with 0.
+     * Runs an agent with the given parts until the JVM receives SIGTERM or SIGINT, and then exits with 0.
      *
      * @throws SettingsErrors if the settings are invalid
      * @throws StartRefused if the agent cannot start
      */
-    public static void run(Path config) {
-        run(config, Parts::of);
-    }
-
-    /** Runs an agent with the given parts. */
     public static void run(Path config, Function<Settings, List<Part>> parts) {
         run(SettingsFile.load(config), parts);
     }

@@ -1,6 +1,5 @@
 package sfo.agent.boot;
 
-import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -118,11 +117,6 @@ final class MonitoringPart implements Part {
             LOG.error("{}", why);
             monitor.reportFault("http", why + "; correct this, then restart the agent", "systemctl restart sfo-agent");
         }
-    }
-
-    @Override
-    public void start(ActorContext<?> context, AgentContext agent) {
-        // This part has no actors.
     }
 
     @Override

@@ -1,6 +1,5 @@
 package sfo.agent.boot;
 
-import akka.actor.typed.javadsl.ActorContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -53,11 +52,6 @@ final class ShutdownHandover implements Part {
     @Override
     public void open(AgentContext opened) {
         agent = Optional.of(opened);
-    }
-
-    @Override
-    public void start(ActorContext<?> context, AgentContext opened) {
-        // This part has no actors.
     }
 
     @Override

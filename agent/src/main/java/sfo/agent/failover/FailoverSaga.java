@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -472,12 +473,11 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         };
     }
 
-    private interface Inspected {
-        SagaInput input(Map<String, Facts> before, String error);
-    }
-
     /** Inspects the steps' resources. The inspection fails if {@code obstacles} yields any reason. */
-    private void inspectAll(List<Step> steps, CompletionStage<List<Reason>> obstacles, Inspected then) {
+    private void inspectAll(
+            List<Step> steps,
+            CompletionStage<List<Reason>> obstacles,
+            BiFunction<Map<String, Facts>, String, SagaInput> then) {
         Map<String, CompletableFuture<Facts>> facts = new HashMap<>();
         for (Step step : steps) {
             if (step.resource().isProof()) {
@@ -495,11 +495,11 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                         .thenCompose(all -> obstacles),
                 (found, e) -> {
                     if (e != null) {
-                        return new Submit(then.input(Map.of(), cause(e)));
+                        return new Submit(then.apply(Map.of(), cause(e)));
                     }
                     Map<String, Facts> before = new HashMap<>();
                     facts.forEach((step, fact) -> before.put(step, fact.join()));
-                    return new Submit(then.input(
+                    return new Submit(then.apply(
                             before,
                             found.stream()
                                     .map(reason -> reason.text() + "; " + reason.mend())

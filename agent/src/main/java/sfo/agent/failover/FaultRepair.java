@@ -53,7 +53,7 @@ final class FaultRepair {
             }
             Facts stopped =
                     sequence.check().equals(Optional.of(step)) ? Facts.NOTHING.withForcedUnmount() : Facts.NOTHING;
-            actions.add(() -> runner.revert(saga, step, stopped).thenApply(outcome -> error(step, outcome)));
+            actions.add(() -> runner.revert(saga, step, stopped).thenApply(outcome -> outcome.errorOf(step)));
         }
         // Run the file system check under the mount step's process tag. Releasing the group then cancels the check if
         // it is read-only, or waits for it if it is repairing.
@@ -64,7 +64,7 @@ final class FaultRepair {
                     return "";
                 })));
         for (Step step : sequence.start()) {
-            actions.add(() -> runner.settle(saga, step, unless).thenApply(outcome -> error(step, outcome)));
+            actions.add(() -> runner.settle(saga, step, unless).thenApply(outcome -> outcome.errorOf(step)));
         }
         CompletionStage<String> result = CompletableFuture.completedFuture("");
         for (Supplier<CompletionStage<String>> action : actions) {
@@ -98,12 +98,8 @@ final class FaultRepair {
     private static CompletionStage<String> verified(
             StepRunner runner, String saga, Step step, StepRunner.Outcome outcome) {
         return !outcome.ok() || step.phase() != Phase.SERVERS
-                ? CompletableFuture.completedFuture(error(step, outcome))
+                ? CompletableFuture.completedFuture(outcome.errorOf(step))
                 : runner.stillHolds(saga, step)
                         .thenApply(holds -> holds ? "" : step.resource().title() + ": still does not work");
-    }
-
-    private static String error(Step step, StepRunner.Outcome outcome) {
-        return outcome.ok() ? "" : step.resource().title() + ": " + outcome.error();
     }
 }

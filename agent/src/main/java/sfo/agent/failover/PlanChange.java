@@ -87,9 +87,7 @@ final class PlanChange {
     private static CompletionStage<String> then(
             CompletionStage<String> sofar, Step step, Supplier<CompletionStage<Outcome>> act) {
         return sofar.thenCompose(error -> error.isEmpty()
-                ? act.get()
-                        .thenApply(
-                                outcome -> outcome.ok() ? "" : step.resource().title() + ": " + outcome.error())
+                ? act.get().thenApply(outcome -> outcome.errorOf(step))
                 : CompletableFuture.completedFuture(error));
     }
 }

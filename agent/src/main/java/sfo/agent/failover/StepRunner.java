@@ -59,12 +59,13 @@ public final class StepRunner implements AutoCloseable {
 
     /** The result of an apply or revert. {@code error} is empty on success. */
     public record Outcome(String error, long millis, List<String> evicted) {
-        public Outcome(String error, long millis) {
-            this(error, millis, List.of());
-        }
-
         public boolean ok() {
             return error.isEmpty();
+        }
+
+        /** The error with the title of the step's resource; empty on success. */
+        String errorOf(Step step) {
+            return ok() ? "" : step.resource().title() + ": " + error;
         }
     }
 
@@ -356,7 +357,7 @@ public final class StepRunner implements AutoCloseable {
             error = e.getMessage() == null ? e.toString() : e.getMessage();
             log.warn("{}: {}", step.id(), error, e instanceof HostException ? null : e);
         }
-        return new Outcome(error, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+        return new Outcome(error, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start), List.of());
     }
 
     /** Queues the work behind earlier calls for the same resource, without blocking a thread. */

@@ -72,6 +72,20 @@ final class Assessor {
     /** The latest background probe of each appliance. The agent starts these without an operator's request. */
     private final Map<String, Watch> watches = new ConcurrentHashMap<>();
 
+    /**
+     * The appliance whose liveness is in question.
+     *
+     * @param lastSign its last response
+     * @param evidence the liveness evidence already collected
+     */
+    record Suspect(String name, Supplier<Optional<PeerResponse>> lastSign, List<EvidenceView> evidence) {
+        private DossierView judge(Probes wires, long began) {
+            List<EvidenceView> others = new ArrayList<>(evidence);
+            others.add(heartbeats(lastSign.get(), began));
+            return LivenessRules.judge(name, others, wires.probes(), wires.witnesses());
+        }
+    }
+
     private record Watch(long version, long began, Instant at, CompletionStage<Probes> wires) {}
 
     Assessor(GroupEnvironment around) {
@@ -79,24 +93,19 @@ final class Assessor {
         this.checks = new TakeoverChecks(around);
     }
 
-    /**
-     * Checks readiness and, if requested, probes the failed appliance.
-     *
-     * @param lastSign that appliance's last response
-     * @param evidence the liveness evidence already collected
-     */
-    CompletionStage<Assessment> assess(
-            MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign, List<EvidenceView> evidence) {
+    /** Checks readiness and, if requested, probes the failed appliance. */
+    CompletionStage<Assessment> assess(MemberEffect.Assess ask, Suspect suspect) {
+        Supplier<Optional<PeerResponse>> lastSign = suspect.lastSign();
         GroupDefinition known = ask.known();
         Optional<Watch> recent = Optional.ofNullable(watches.get(ask.from()))
                 .filter(watch -> watch.version() == known.version()
-                        && !Finding.OFF.isIn(evidence)
+                        && !Finding.OFF.isIn(suspect.evidence())
                         && LivenessRules.isRecent(watch.began(), lastSign.get(), System.nanoTime()));
         Instant began = recent.map(Watch::at).orElseGet(Instant::now);
         CompletableFuture<Optional<DossierView>> dossier = !ask.prove()
                 ? CompletableFuture.completedFuture(Optional.empty())
-                : recent.map(watch -> reuse(watch, known, ask.from(), lastSign, evidence))
-                        .orElseGet(() -> prove(known, ask.from(), lastSign, evidence))
+                : recent.map(watch -> reuse(watch, known, suspect))
+                        .orElseGet(() -> prove(known, suspect))
                         .thenApply(Optional::of)
                         .toCompletableFuture();
         CompletionStage<Void> asked =
@@ -154,7 +163,7 @@ final class Assessor {
      */
     private CompletionStage<Optional<Reason>> fence(
             MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign) {
-        Optional<Settings.Fence> fence = peer(ask.from()).flatMap(Settings.Peer::fence);
+        Optional<Settings.Fence> fence = around.settings().peer(ask.from()).flatMap(Settings.Peer::fence);
         boolean carriedOut = ask.request() instanceof OperatorRequest.Failover f
                 && !f.request().dryRun();
         if (fence.isEmpty() || carriedOut) {
@@ -172,12 +181,6 @@ final class Assessor {
                 return FenceRules.readiness(ask.from(), agent, Optional.empty(), String.valueOf(e.getMessage()), false);
             }
         });
-    }
-
-    private Optional<Settings.Peer> peer(String appliance) {
-        return around.settings().peers().stream()
-                .filter(p -> p.appliance().equals(appliance))
-                .findFirst();
     }
 
     /** Delays the host inspection until the probes have been sent, so that it runs while they wait for answers. */
@@ -260,15 +263,11 @@ final class Assessor {
     }
 
     /** Whether the liveness evidence alone would permit a failover from the appliance. */
-    CompletionStage<Boolean> isDead(
-            GroupDefinition group,
-            String from,
-            Supplier<Optional<PeerResponse>> lastSign,
-            List<EvidenceView> evidence) {
+    CompletionStage<Boolean> isDead(GroupDefinition group, Suspect suspect) {
         List<Volume> shared = group.volumes().stream()
                 .filter(volume -> !volume.kind().hasReplica())
                 .toList();
-        return prove(group, from, lastSign, evidence)
+        return prove(group, suspect)
                 .thenCombine(
                         around.runner().blocking(() -> unguarded(reach(group, shared))),
                         (dossier, unguarded) -> ReadinessRules.dossier(group, dossier, unguarded)
@@ -276,58 +275,33 @@ final class Assessor {
     }
 
     /** Like {@link #prove}, but keeps the result for a failover that starts shortly afterwards. */
-    CompletionStage<DossierView> watch(
-            GroupDefinition group,
-            String from,
-            Supplier<Optional<PeerResponse>> lastSign,
-            List<EvidenceView> evidence) {
+    CompletionStage<DossierView> watch(GroupDefinition group, Suspect suspect) {
         long began = System.nanoTime();
-        Watch watch = new Watch(group.version(), began, Instant.now(), ask(group, from, lastSign, began));
-        watches.put(from, watch);
-        return watch.wires().thenApply(wires -> judge(from, wires, evidence, lastSign.get(), began));
+        Watch watch = new Watch(group.version(), began, Instant.now(), ask(group, suspect, began));
+        watches.put(suspect.name(), watch);
+        return watch.wires().thenApply(wires -> suspect.judge(wires, began));
     }
 
     /** Reuses a recent probe if the appliance did not respond to it. Otherwise probes again. */
-    private CompletionStage<DossierView> reuse(
-            Watch watch,
-            GroupDefinition group,
-            String from,
-            Supplier<Optional<PeerResponse>> lastSign,
-            List<EvidenceView> evidence) {
+    private CompletionStage<DossierView> reuse(Watch watch, GroupDefinition group, Suspect suspect) {
         return watch.wires()
-                .thenApply(wires -> judge(from, wires, evidence, lastSign.get(), watch.began()))
+                .thenApply(wires -> suspect.judge(wires, watch.began()))
                 .thenCompose(dossier -> Verdict.DEAD.isOf(dossier)
                         ? CompletableFuture.completedFuture(dossier)
-                        : prove(group, from, lastSign, evidence));
+                        : prove(group, suspect));
     }
 
-    /**
-     * Probes the appliance and builds its liveness report.
-     *
-     * @param evidence the evidence already collected
-     */
-    CompletionStage<DossierView> prove(
-            GroupDefinition group,
-            String from,
-            Supplier<Optional<PeerResponse>> lastSign,
-            List<EvidenceView> evidence) {
+    /** Probes the appliance and builds its liveness report. */
+    private CompletionStage<DossierView> prove(GroupDefinition group, Suspect suspect) {
         long began = System.nanoTime();
-        return ask(group, from, lastSign, began)
-                .thenApply(wires -> judge(from, wires, evidence, lastSign.get(), began));
+        return ask(group, suspect, began).thenApply(wires -> suspect.judge(wires, began));
     }
 
-    private static DossierView judge(
-            String from, Probes wires, List<EvidenceView> evidence, Optional<PeerResponse> lastSign, long began) {
-        List<EvidenceView> others = new ArrayList<>(evidence);
-        others.add(heartbeats(lastSign, began));
-        return LivenessRules.judge(from, others, wires.probes(), wires.witnesses());
-    }
-
-    private CompletionStage<Probes> ask(
-            GroupDefinition group, String from, Supplier<Optional<PeerResponse>> lastSign, long began) {
-        Optional<Settings.Peer> known = peer(from);
+    private CompletionStage<Probes> ask(GroupDefinition group, Suspect suspect, long began) {
+        Optional<Settings.Peer> known = around.settings().peer(suspect.name());
         if (known.isEmpty()) {
-            return CompletableFuture.failedFuture(new HostException("peer " + from + " is not in the settings file"));
+            return CompletableFuture.failedFuture(
+                    new HostException("peer " + suspect.name() + " is not in the settings file"));
         }
         Settings.Peer peer = known.get();
         CompletableFuture<Probe> hello =
@@ -335,7 +309,7 @@ final class Assessor {
         List<CompletableFuture<Probes>> wires = new ArrayList<>();
         List<InetAddress> own =
                 List.of(Cidr.literal("peer", peer.host()), Cidr.literal("mirror-address", peer.mirrorAddress()));
-        LastContact word = new LastContact(from, lastSign, began);
+        LastContact word = new LastContact(suspect, began, answers);
         wires.add(wire("appliance", own, witnesses(), Optional.empty(), word));
         for (FailoverInterface slot : group.interfaces()) {
             Nic nic = slot.nics().get(around.self());
@@ -362,19 +336,10 @@ final class Assessor {
      * Tracks the probed appliance's last message or probe answer. An answer shows that our traffic reaches that
      * appliance.
      */
-    private final class LastContact {
-        private final String from;
-        private final Supplier<Optional<PeerResponse>> lastSign;
-        private final long proofBegan;
-
-        LastContact(String from, Supplier<Optional<PeerResponse>> lastSign, long proofBegan) {
-            this.from = from;
-            this.lastSign = lastSign;
-            this.proofBegan = proofBegan;
-        }
-
+    private record LastContact(Suspect suspect, long proofBegan, Map<String, PeerResponse> answers) {
         private Optional<PeerResponse> last() {
-            return PeerResponse.last(Stream.concat(lastSign.get().stream(), Stream.ofNullable(answers.get(from))));
+            return PeerResponse.last(
+                    Stream.concat(suspect.lastSign().get().stream(), Stream.ofNullable(answers.get(suspect.name()))));
         }
 
         Optional<Duration> age() {
@@ -386,7 +351,7 @@ final class Assessor {
         }
 
         void answered() {
-            answers.put(from, new PeerResponse(Instant.now(), System.nanoTime()));
+            answers.put(suspect.name(), new PeerResponse(Instant.now(), System.nanoTime()));
         }
     }
 

@@ -176,14 +176,15 @@ final class EffectRunner {
                 around.peers().lastSeen(appliance).stream()));
     }
 
-    private List<EvidenceView> withTold(List<EvidenceView> evidence, String appliance) {
+    private Assessor.Suspect suspect(String appliance, List<EvidenceView> evidence) {
         Optional<PeerResponse> told =
                 Optional.ofNullable(memory.get().liveness().relayed().get(appliance));
-        return LivenessRules.withTold(evidence, told, lastSign(appliance), System.nanoTime());
+        List<EvidenceView> all = LivenessRules.withTold(evidence, told, lastSign(appliance), System.nanoTime());
+        return new Assessor.Suspect(appliance, () -> lastSign(appliance), all);
     }
 
     private void assess(MemberEffect.Assess a) {
-        assessor.assess(a, () -> lastSign(a.from()), withTold(a.evidence(), a.from()))
+        assessor.assess(a, suspect(a.from(), a.evidence()))
                 .whenComplete((assessed, error) -> comesIn.accept(new Input.Assessed(
                         a.requestId(),
                         a.request(),
@@ -205,7 +206,7 @@ final class EffectRunner {
     }
 
     private void prove(MemberEffect.ProbeReceiver a) {
-        assessor.isDead(a.group(), a.appliance(), () -> lastSign(a.appliance()), withTold(List.of(), a.appliance()))
+        assessor.isDead(a.group(), suspect(a.appliance(), List.of()))
                 .whenComplete(
                         (dead, error) -> comesIn.accept(new Input.ReceiverProbed(a.permit(), error == null && dead)));
     }
@@ -216,18 +217,16 @@ final class EffectRunner {
      */
     private void probe(MemberEffect.Probe a, boolean again) {
         Instant began = Instant.now();
-        assessor.watch(a.group(), a.appliance(), () -> lastSign(a.appliance()), withTold(List.of(), a.appliance()))
-                .whenComplete((dossier, error) -> {
-                    if (again && (error != null || Verdict.UNKNOWN.isOf(dossier))) {
-                        probe(a, false);
-                    } else {
-                        if (error != null) {
-                            log.warn("failed to probe appliance {}: {}", a.appliance(), Failures.why(error));
-                        }
-                        comesIn.accept(
-                                new Input.Probed(a.appliance(), error == null && Verdict.DEAD.isOf(dossier), began));
-                    }
-                });
+        assessor.watch(a.group(), suspect(a.appliance(), List.of())).whenComplete((dossier, error) -> {
+            if (again && (error != null || Verdict.UNKNOWN.isOf(dossier))) {
+                probe(a, false);
+            } else {
+                if (error != null) {
+                    log.warn("failed to probe appliance {}: {}", a.appliance(), Failures.why(error));
+                }
+                comesIn.accept(new Input.Probed(a.appliance(), error == null && Verdict.DEAD.isOf(dossier), began));
+            }
+        });
     }
 
     private void openTargets(MemberEffect.OpenTargets a) {

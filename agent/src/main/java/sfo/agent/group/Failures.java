@@ -9,6 +9,11 @@ public final class Failures {
     /** The message of the cause. If that has none, as after a timeout, the exception's own message or its class. */
     public static String why(Throwable e) {
         Throwable cause = requireNonNullElse(e.getCause(), e);
-        return requireNonNullElse(cause.getMessage(), requireNonNullElse(e.getMessage(), e.toString()));
+        return requireNonNullElse(cause.getMessage(), message(e));
+    }
+
+    /** The exception's own message, or else its class. */
+    static String message(Throwable e) {
+        return requireNonNullElse(e.getMessage(), e.toString());
     }
 }

@@ -4,7 +4,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -56,28 +55,22 @@ public record GroupEnvironment(
         void tell(String appliance, PeerMessage message);
 
         /** The appliance's last response other than a group heartbeat, since this agent started. */
-        default Optional<PeerResponse> lastSeen(String appliance) {
-            return Optional.empty();
-        }
+        Optional<PeerResponse> lastSeen(String appliance);
 
         /** Whether the last hello got no response. False if the host responds and only its agent is down. */
-        default boolean isSilent(String appliance) {
-            return false;
-        }
+        boolean isSilent(String appliance);
 
         /** Asks the appliance's hello endpoint for its claim on the group; empty if it does not answer. */
-        default CompletionStage<Optional<Hello.GroupClaim>> ask(String appliance, String group) {
-            return CompletableFuture.completedFuture(Optional.empty());
-        }
+        CompletionStage<Optional<Hello.GroupClaim>> ask(String appliance, String group);
 
         /** Records that a message from the given appliance has arrived through the cluster's transport. */
-        default void heardDirectly(String appliance) {}
+        void heardDirectly(String appliance);
 
         /** Records that a message from the given appliance has arrived over the storage network. */
-        default void heardByDetour(String appliance) {}
+        void heardByDetour(String appliance);
 
         /** Sends a hello to every peer. Each group receives the answers. */
-        default void sayHello() {}
+        void sayHello();
 
         /** Takes a failed-over appliance out of the cluster's membership. */
         void down(String appliance);

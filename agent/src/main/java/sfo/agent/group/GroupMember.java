@@ -302,12 +302,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         return MemberStatus.known(me, state, memory, now(state), shown.flatMap(sagas::last));
     }
 
-    private Standing standing(GroupState state) {
-        return GroupRules.standing(state, me.self(), me.boot());
-    }
-
     private void tellStanding(GroupState state) {
-        boolean serves = standing(state) == Standing.HOLDS;
+        boolean serves = GroupRules.standing(state, me.self(), me.boot()) == Standing.HOLDS;
         around.known()
                 .accept(
                         new sfo.protocol.peer.Hello.GroupClaim(me.group(), state.version(), state.claim(), serves),

@@ -216,8 +216,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
 
     /** Goes by this appliance's settings, because the administrator of a witness can change those of the witness. */
     private boolean isWitness(String appliance) {
-        return around.settings().peers().stream()
-                .anyMatch(peer -> peer.witness() && peer.appliance().equals(appliance));
+        return around.settings().peer(appliance).filter(Settings.Peer::witness).isPresent();
     }
 
     private Effect<RegistryEvent, Known> ignore(String witness) {

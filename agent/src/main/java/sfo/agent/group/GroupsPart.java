@@ -80,22 +80,20 @@ public final class GroupsPart implements Part {
      * check the servers when they start.
      */
     private void serverEnded(String group) {
+        tellIfKnown(group, new Input.ServerEnded());
+    }
+
+    private void tellIfKnown(String group, Input input) {
         ActorRef<Object> registry = groups;
         if (registry != null && claims.containsKey(group)) {
-            registry.tell(new Groups.ToMember(group, new GroupMember.In(new Input.ServerEnded())));
+            registry.tell(new Groups.ToMember(group, new GroupMember.In(input)));
         }
     }
 
     /** Passes the claims in a peer's hello to the local groups. Runs on a thread of the hello client. */
     private void sighted(HelloWatch.Sighting sighting) {
-        ActorRef<Object> registry = groups;
-        if (registry != null) {
-            for (Hello.GroupClaim said : sighting.hello().map(Hello::groups).orElse(List.of())) {
-                if (claims.containsKey(said.group())) {
-                    registry.tell(new Groups.ToMember(
-                            said.group(), new GroupMember.In(new Input.Hello(sighting.appliance(), said.claim()))));
-                }
-            }
+        for (Hello.GroupClaim said : sighting.hello().map(Hello::groups).orElse(List.of())) {
+            tellIfKnown(said.group(), new Input.Hello(sighting.appliance(), said.claim()));
         }
     }
 
@@ -324,9 +322,8 @@ public final class GroupsPart implements Part {
 
         @Override
         public CompletionStage<Optional<Hello.GroupClaim>> ask(String appliance, String group) {
-            return agent.settings().peers().stream()
-                    .filter(peer -> peer.appliance().equals(appliance))
-                    .findFirst()
+            return agent.settings()
+                    .peer(appliance)
                     .map(peer -> agent.helloClient()
                             .ask(peer)
                             .handle((hello, silent) -> silent == null
@@ -360,12 +357,11 @@ public final class GroupsPart implements Part {
                                     .map(Reason::text)
                                     .findFirst()
                                     .orElse("no config backup was ever received"),
-                            codes(found).equals(List.of(ReasonCode.BACKUP_LACKS_GROUP.code()))))
+                            found.reasons().stream()
+                                    .map(Reason::code)
+                                    .toList()
+                                    .equals(List.of(ReasonCode.BACKUP_LACKS_GROUP.code()))))
                     .exceptionally(e -> new Newest(Optional.empty(), String.valueOf(e.getMessage()), false));
-        }
-
-        private static List<String> codes(Backups.Found found) {
-            return found.reasons().stream().map(Reason::code).toList();
         }
 
         @Override

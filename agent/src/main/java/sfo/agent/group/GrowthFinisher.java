@@ -103,7 +103,7 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
         for (Volume volume : assignment.group().volumes()) {
             try {
                 if (growth().isPending(group, volume)) {
-                    growth().finish(group, volume, new PeerReplica(assignment, volume), Call.within(LIMIT));
+                    growth().finish(group, volume, replica(assignment, volume), Call.within(LIMIT));
                 }
             } catch (HostException e) {
                 failed.add("volume " + volume.name() + ": " + e.getMessage());
@@ -165,38 +165,33 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     }
 
     /** Sends requests to the peer's replica. Its methods block. */
-    private final class PeerReplica implements Growth.Replica {
-        private final Assignment assignment;
-        private final Volume volume;
-
-        PeerReplica(Assignment assignment, Volume volume) {
-            this.assignment = assignment;
-            this.volume = volume;
-        }
-
-        @Override
-        public void confirm() throws HostException {
-            ask(Optional.empty());
-        }
-
-        @Override
-        public Target reopen(String link) throws HostException {
-            return ask(Optional.of(link)).orElseThrow(() -> new HostException("the replica named no export"));
-        }
-
-        private Optional<Target> ask(Optional<String> link) throws HostException {
-            String peer = assignment.group().peersOf(around.self(), volume).stream()
-                    .findFirst()
-                    .orElseThrow(() -> new HostException("no other member has a replica"));
-            String id = UUID.randomUUID().toString();
-            var request = new MirrorMessage.ResizeReplica(
-                    around.self(), assignment.group().name(), id, volume, assignment.claim(), link);
-            MirrorMessage.ReplicaResized resized =
-                    asked.ask(id, () -> around.peers().tell(peer, request), ANSWER, peer + " is not responding");
-            if (resized.refused().isPresent()) {
-                throw new HostException(peer + " refused: " + resized.refused().get());
+    private Growth.Replica replica(Assignment assignment, Volume volume) {
+        return new Growth.Replica() {
+            @Override
+            public void confirm() throws HostException {
+                ask(assignment, volume, Optional.empty());
             }
-            return resized.target();
+
+            @Override
+            public Target reopen(String link) throws HostException {
+                return ask(assignment, volume, Optional.of(link))
+                        .orElseThrow(() -> new HostException("the replica named no export"));
+            }
+        };
+    }
+
+    private Optional<Target> ask(Assignment assignment, Volume volume, Optional<String> link) throws HostException {
+        String peer = assignment.group().peersOf(around.self(), volume).stream()
+                .findFirst()
+                .orElseThrow(() -> new HostException("no other member has a replica"));
+        String id = UUID.randomUUID().toString();
+        var request = new MirrorMessage.ResizeReplica(
+                around.self(), assignment.group().name(), id, volume, assignment.claim(), link);
+        MirrorMessage.ReplicaResized resized =
+                asked.ask(id, () -> around.peers().tell(peer, request), ANSWER, peer + " is not responding");
+        if (resized.refused().isPresent()) {
+            throw new HostException(peer + " refused: " + resized.refused().get());
         }
+        return resized.target();
     }
 }

@@ -3,17 +3,13 @@ package sfo.agent.group;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +23,7 @@ import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.HostRules;
+import sfo.agent.tls.Certificates;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.UserAccounts;
@@ -38,7 +35,6 @@ import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
-import sfo.protocol.model.Volume;
 
 /** Collects this appliance's problems with a group, for {@code sfo check} on any member. */
 record HostFindings(GroupEnvironment around) {
@@ -72,7 +68,7 @@ record HostFindings(GroupEnvironment around) {
                         () -> around.host().probeNetwork(group, call),
                         () -> around.host().probeNics(group, call),
                         () -> HostRules.mixedKinds(group, known, around.self()),
-                        () -> from.isPresent() ? takeover.onHost(group, group, call) : volumes(group, call),
+                        () -> from.isPresent() ? takeover.onHost(group, group, call) : takeover.volumes(group, call),
                         () -> around.host().probeDisks(group, served),
                         () -> UpdateFindings.ofAgent(around.self()),
                         () -> around.host().probeUpdates(group),
@@ -155,14 +151,6 @@ record HostFindings(GroupEnvironment around) {
         return List.of(HostRules.incomplete(around.self(), why));
     }
 
-    private List<Reason> volumes(GroupDefinition group, Call call) throws HostException {
-        List<Reason> found = new ArrayList<>();
-        for (Volume volume : group.volumes()) {
-            found.addAll(around.host().mirror().findings(group.name(), volume, call));
-        }
-        return found;
-    }
-
     private List<Reason> users(GroupDefinition group, Call call) throws HostException {
         Optional<UserAccounts> accounts = around.host().userAccounts();
         List<GroupUser> wanted = Permissions.accounts(group);
@@ -172,29 +160,22 @@ record HostFindings(GroupEnvironment around) {
     }
 
     private List<Reason> certificates() throws IOException, CertificateException {
-        List<Reason> found = new ArrayList<>();
         // Check the loaded certificates as well as the files, because a file that was replaced by hand is not in use
         // yet.
-        around.expiries()
-                .get()
-                .forEach((file, expiry) -> HostRules.certificate(around.self(), file.toString(), expiry, Instant.now())
-                        .ifPresent(found::add));
+        List<Map.Entry<Path, Instant>> expiries =
+                new ArrayList<>(around.expiries().get().entrySet());
         for (Path file : List.of(
                 around.settings().tls().certificate(), around.settings().tls().authority())) {
-            try (InputStream in = Files.newInputStream(file)) {
-                for (Certificate certificate :
-                        CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                    HostRules.certificate(
-                                    around.self(),
-                                    file.toString(),
-                                    ((X509Certificate) certificate)
-                                            .getNotAfter()
-                                            .toInstant(),
-                                    Instant.now())
-                            .ifPresent(found::add);
-                }
-            }
+            Certificates.readAll(file)
+                    .forEach(each ->
+                            expiries.add(Map.entry(file, each.getNotAfter().toInstant())));
         }
-        return found.stream().distinct().toList();
+        return expiries.stream()
+                .flatMap(
+                        expiry -> HostRules.certificate(
+                                around.self(), expiry.getKey().toString(), expiry.getValue(), Instant.now())
+                                .stream())
+                .distinct()
+                .toList();
     }
 }

@@ -48,7 +48,7 @@ final class MirrorTasks {
                     }
                     return new MirrorInput.StatesRead(states, System.nanoTime());
                 })
-                .handle((read, e) -> e == null ? read : new MirrorInput.ReadFailed(message(e)));
+                .handle((read, e) -> e == null ? read : new MirrorInput.ReadFailed(Failures.message(e)));
     }
 
     CompletionStage<MirrorInput> run(String group, MirrorTask task) {
@@ -58,7 +58,7 @@ final class MirrorTasks {
                     perform(group, task);
                     return new MirrorInput.TaskEnded(task, "");
                 });
-        return result.handle((ended, e) -> e == null ? ended : new MirrorInput.TaskEnded(task, message(e)));
+        return result.handle((ended, e) -> e == null ? ended : new MirrorInput.TaskEnded(task, Failures.message(e)));
     }
 
     private MirrorInput open(String group, MirrorTask.Open task) throws HostException {
@@ -202,7 +202,7 @@ final class MirrorTasks {
                     endLink(group, volume);
                     return "";
                 })
-                .handle((done, e) -> e == null ? done : message(e));
+                .handle((done, e) -> e == null ? done : Failures.message(e));
     }
 
     void answerSums(MirrorMessage.AskSums request) {
@@ -261,10 +261,6 @@ final class MirrorTasks {
     }
 
     private static Optional<String> error(@Nullable Throwable e) {
-        return Optional.ofNullable(e).map(MirrorTasks::message);
-    }
-
-    private static String message(Throwable e) {
-        return e.getMessage() == null ? e.toString() : e.getMessage();
+        return Optional.ofNullable(e).map(Failures::message);
     }
 }

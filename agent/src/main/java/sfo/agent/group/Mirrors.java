@@ -132,25 +132,23 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     }
 
     private Behavior<Command> onMessage(MirrorMessage message) {
-        Optional<String> refusal = message instanceof MirrorMessage.BackingRequest request
-                ? authorities
-                        .getOrDefault(message.group(), BackingAuthority.UNKNOWN)
-                        .refusal(request)
-                : Optional.empty();
-        if (refusal.isPresent()) {
-            refuse((MirrorMessage.BackingRequest) message, refusal.get());
-        } else if (message instanceof MirrorMessage.Begun begun) {
-            tasks.onBegun(begun);
-        } else if (message instanceof MirrorMessage.AskSums request) {
-            answerSums(request);
-        } else if (message instanceof MirrorMessage.CreateReplica request) {
-            provision(request, request.volume());
-        } else if (message instanceof MirrorMessage.PrepareReplica request) {
-            provision(request, request.volume());
-        } else if (message instanceof MirrorMessage.ResizeReplica || message instanceof MirrorMessage.ReplicaResized) {
-            growth.tell(new GrowthFinisher.PeerSays(message));
-        } else {
-            return decide(message.group(), new MirrorInput.Received(message));
+        if (message instanceof MirrorMessage.BackingRequest request) {
+            Optional<String> refusal = authorities
+                    .getOrDefault(message.group(), BackingAuthority.UNKNOWN)
+                    .refusal(request);
+            if (refusal.isPresent()) {
+                refuse(request, refusal.get());
+                return this;
+            }
+        }
+        switch (message) {
+            case MirrorMessage.Begun begun -> tasks.onBegun(begun);
+            case MirrorMessage.AskSums request -> answerSums(request);
+            case MirrorMessage.CreateReplica request -> provision(request, request.volume());
+            case MirrorMessage.PrepareReplica request -> provision(request, request.volume());
+            case MirrorMessage.ResizeReplica _, MirrorMessage.ReplicaResized _ ->
+                growth.tell(new GrowthFinisher.PeerSays(message));
+            default -> decide(message.group(), new MirrorInput.Received(message));
         }
         return this;
     }

@@ -17,6 +17,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ProgressWatch;
 import sfo.ops.volume.Comparison;
+import sfo.ops.volume.Comparison.Guard;
 import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.repair.VolumeRepair;
@@ -26,7 +27,7 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /** Compares a primary with its replica while clients write. Each appliance reads its own disk and sends only checksums. */
-final class ReplicaComparer {
+record ReplicaComparer(String self, State state, Comparison mirror, PeerSums peer, Repairs repairs) {
     /** Pieces per request: enough to amortise the round trip, and few enough not to monopolise the disk. */
     static final int AT_ONCE = 16;
 
@@ -43,24 +44,6 @@ final class ReplicaComparer {
     @FunctionalInterface
     interface State {
         MirrorState of(String group, Volume volume, Call call) throws HostException;
-    }
-
-    /** {@link Mirror#sums}. */
-    @FunctionalInterface
-    interface Sums {
-        List<Long> of(String group, Volume volume, long first, int count, Call call) throws HostException;
-    }
-
-    /** {@link Mirror#verification}. */
-    @FunctionalInterface
-    interface Verifications {
-        Optional<Comparison.OnlineVerification> of(String group, Volume volume) throws HostException;
-    }
-
-    /** Throws if the auto-service is no longer allowed to run. */
-    @FunctionalInterface
-    interface GoOn {
-        void check() throws HostException;
     }
 
     /** {@link ReplicaRepairs#of}. */
@@ -82,28 +65,8 @@ final class ReplicaComparer {
     /** A scrub and the timer may both find the same marks. These locks make the second wait for the first. */
     private static final Map<String, Object> SCREENING = new ConcurrentHashMap<>();
 
-    private final String self;
-    private final State state;
-    private final Sums sums;
-    private final PeerSums peer;
-    private final Verifications verifications;
-    private final Repairs repairs;
-
     static ReplicaComparer of(String self, Mirror mirror, PeerSums peer, ReplicaRepairs repairs) {
-        return new ReplicaComparer(self, mirror::state, mirror::sums, peer, mirror::verification, repairs::of);
-    }
-
-    ReplicaComparer(String self, State state, Sums sums, PeerSums peer) {
-        this(self, state, sums, peer, (group, volume) -> Optional.empty(), (group, volume, other) -> Optional.empty());
-    }
-
-    ReplicaComparer(String self, State state, Sums sums, PeerSums peer, Verifications verifications, Repairs repairs) {
-        this.repairs = repairs;
-        this.verifications = verifications;
-        this.self = self;
-        this.state = state;
-        this.sums = sums;
-        this.peer = peer;
+        return new ReplicaComparer(self, mirror::state, mirror, peer, repairs::of);
     }
 
     boolean comparable(String group, Volume volume) throws HostException {
@@ -124,7 +87,7 @@ final class ReplicaComparer {
      * Runs the file system's own scrub. If that fails, repairs the local disk from the replica and runs it again, so the
      * file system confirms the repair.
      */
-    String scrub(GroupDefinition group, Volume volume, Scrub scrub, GoOn goOn) throws HostException {
+    String scrub(GroupDefinition group, Volume volume, Scrub scrub, Guard goOn) throws HostException {
         Optional<String> other = group.peersOf(self, volume).stream().findFirst();
         Optional<VolumeRepair> repair =
                 other.isEmpty() ? Optional.empty() : repairs.of(group.name(), volume, other.get());
@@ -136,7 +99,7 @@ final class ReplicaComparer {
             return scrub.run();
         } catch (HostException e) {
             goOn.check();
-            if (!repair.get().sweep(goOn::check)) {
+            if (!repair.get().sweep(goOn)) {
                 throw e;
             }
         }
@@ -152,9 +115,9 @@ final class ReplicaComparer {
     }
 
     /** @throws HostException if the replicas differ where no checksum decides, or cannot be compared */
-    String compare(GroupDefinition group, Volume volume, GoOn goOn) throws HostException {
+    String compare(GroupDefinition group, Volume volume, Guard goOn) throws HostException {
         String other = other(group, volume);
-        Optional<Comparison.OnlineVerification> own = verifications.of(group.name(), volume);
+        Optional<Comparison.OnlineVerification> own = mirror.verification(group.name(), volume);
         if (own.isPresent()) {
             return verify(own.get(), group, volume, other, goOn);
         }
@@ -162,8 +125,8 @@ final class ReplicaComparer {
         long before = repair.isEmpty() ? 0 : repair.get().repairedBlocks();
         List<Range> different = new ArrayList<>();
         List<Range> suspects = new ArrayList<>();
-        GoOn resolve = () -> {
-            boolean verified = repair.isPresent() && repair.get().repairBothCopies(suspects, goOn::check);
+        Guard resolve = () -> {
+            boolean verified = repair.isPresent() && repair.get().repairBothCopies(suspects, goOn);
             for (Range piece : suspects) {
                 if (!verified || stillDiffers(other, group, volume, piece, goOn)) {
                     different.add(piece);
@@ -197,18 +160,18 @@ final class ReplicaComparer {
                 + repaired(repair, before);
     }
 
-    private boolean stillDiffers(String other, GroupDefinition group, Volume volume, Range piece, GoOn goOn)
+    private boolean stillDiffers(String other, GroupDefinition group, Volume volume, Range piece, Guard goOn)
             throws HostException {
         Map<Long, List<Look>> unequal = new TreeMap<>(Map.of(piece.at() / Mirror.PIECE, new ArrayList<>()));
         return !settle(other, group, volume, unequal, goOn, (same, verdict) -> verdict != Verdict.DIFFERENT);
     }
 
     /** Compares the pieces in order, and returns their number. */
-    private long walk(String other, GroupDefinition group, Volume volume, GoOn wanted, Found found)
+    private long walk(String other, GroupDefinition group, Volume volume, Guard wanted, Found found)
             throws HostException {
         String link = state(group.name(), volume).link();
         // End as soon as the link does, because a DRBD resync waits for this work.
-        GoOn goOn = () -> {
+        Guard goOn = () -> {
             wanted.check();
             if (!state(group.name(), volume).link().equals(link)) {
                 throw interrupted(volume);
@@ -251,8 +214,8 @@ final class ReplicaComparer {
      * Screens the blocks that the engine's own verification has marked, if any, and then lets the engine copy them. The
      * engine does not tell which blocks they are, so both disks are read again.
      */
-    void screenHeld(GroupDefinition group, Volume volume, GoOn goOn) throws HostException {
-        Optional<Comparison.OnlineVerification> own = verifications.of(group.name(), volume);
+    void screenHeld(GroupDefinition group, Volume volume, Guard goOn) throws HostException {
+        Optional<Comparison.OnlineVerification> own = mirror.verification(group.name(), volume);
         synchronized (SCREENING.computeIfAbsent(self + "/" + group.name() + "/" + volume.name(), any -> new Object())) {
             long held = own.map(Comparison.OnlineVerification::held).orElse(0L);
             if (held == 0) {
@@ -266,9 +229,9 @@ final class ReplicaComparer {
                 List<Range> pieces = new ArrayList<>();
                 walk(other, group, volume, goOn, (piece, verdict) -> pieces.add(piece));
                 // This also reports the replica's damaged blocks, which the copy would repair silently.
-                repair.repairBothCopies(pieces, goOn::check);
+                repair.repairBothCopies(pieces, goOn);
                 for (Range piece : pieces) {
-                    screen.beforeOverwrite(piece, goOn::check);
+                    screen.beforeOverwrite(piece, goOn);
                 }
                 own.orElseThrow().release(held);
             } finally {
@@ -279,9 +242,9 @@ final class ReplicaComparer {
 
     /** Uses the engine's own verification. The engine repairs any differences by reconnecting. */
     private String verify(
-            Comparison.OnlineVerification verification, GroupDefinition group, Volume volume, String other, GoOn goOn)
+            Comparison.OnlineVerification verification, GroupDefinition group, Volume volume, String other, Guard goOn)
             throws HostException {
-        long differing = verification.run(goOn::check);
+        long differing = verification.run(goOn);
         if (differing == 0) {
             return "identical on " + self + " and " + other + " (verified by DRBD)";
         }
@@ -308,7 +271,7 @@ final class ReplicaComparer {
      * {@code found} has ended the comparison.
      */
     private boolean settle(
-            String other, GroupDefinition group, Volume volume, Map<Long, List<Look>> unequal, GoOn goOn, Found found)
+            String other, GroupDefinition group, Volume volume, Map<Long, List<Look>> unequal, Guard goOn, Found found)
             throws HostException {
         while (!unequal.isEmpty()) {
             LockSupport.parkNanos(PAUSE.toNanos());
@@ -332,7 +295,7 @@ final class ReplicaComparer {
 
     private List<Look> readChecksums(String other, GroupDefinition group, Volume volume, long first, int count)
             throws HostException {
-        List<Long> here = sums.of(group.name(), volume, first, count, Call.within(LIMIT));
+        List<Long> here = mirror.sums(group.name(), volume, first, count, Call.within(LIMIT));
         List<Long> there = peer.need(other, group.name(), volume, first, count);
         if (here.size() != there.size()) {
             throw new HostException("the replicas of volume " + volume.name() + " differ in size");

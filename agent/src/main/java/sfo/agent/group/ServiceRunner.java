@@ -20,6 +20,7 @@ import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.api.TakenAway;
 import sfo.ops.api.VolumeSnapshots;
+import sfo.ops.volume.Comparison;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.GroupDefinition;
@@ -64,10 +65,10 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
                         return new Read(
                                 Optional.of(host.history(group, service, Call.within(INSPECT_TIMEOUT))), true, "");
                     } catch (TakenAway notYet) {
-                        return new Read(Optional.empty(), false, text(notYet));
+                        return new Read(Optional.empty(), false, Failures.message(notYet));
                     } catch (HostException | RuntimeException e) {
                         log.warn("auto-service {} of group {}: {}", service.name(), group, e.getMessage());
-                        return new Read(Optional.empty(), true, text(e));
+                        return new Read(Optional.empty(), true, Failures.message(e));
                     }
                 },
                 work -> thread(service, work));
@@ -111,7 +112,7 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
             throw e;
         } catch (HostException | RuntimeException e) {
             log.warn("auto-service {} of group {}: {}", service.name(), group, e.getMessage());
-            return Optional.of(text(e));
+            return Optional.of(Failures.message(e));
         }
     }
 
@@ -171,15 +172,12 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
     private ServiceRun ended(ServiceRun run, Outcome outcome, Exception e) {
         String code =
                 e instanceof VolumeSnapshots.Refused refused ? refused.reason().code() : "";
-        return new ServiceRun(run.appliance(), run.started(), Optional.of(clock.instant()), outcome, text(e), "", code);
+        return new ServiceRun(
+                run.appliance(), run.started(), Optional.of(clock.instant()), outcome, Failures.message(e), "", code);
     }
 
     private static Call runCall() {
         return Call.within(RUN_TIMEOUT).whileProgressing();
-    }
-
-    private static String text(Exception e) {
-        return e.getMessage() == null ? e.toString() : e.getMessage();
     }
 
     private String snap(String group, AutoService service, Instant at) throws HostException {
@@ -218,7 +216,7 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
             // Skip the comparison, because a snapshot replica has its own checksums.
             return host.scrub(group.name(), service, runCall());
         }
-        ReplicaComparer.GoOn goOn = () -> host.needAllowed(group.name(), service);
+        Comparison.Guard goOn = () -> host.needAllowed(group.name(), service);
         String own = AutoRules.hasChecksums(volume)
                 ? sides.scrub(group, volume, () -> host.scrub(group.name(), service, runCall()), goOn) + "; "
                 : "";

@@ -39,10 +39,16 @@ record TakeoverChecks(GroupEnvironment around) {
         List<Reason> found = new ArrayList<>();
         around.host().taken(served, call).forEach(it -> found.add(ReadinessRules.taken(it.what(), it.mend())));
         found.addAll(around.host().probeUnits(served, call));
+        found.addAll(volumes(group, call));
+        startedAtBoot(group).forEach(line -> found.add(ReadinessRules.startedAtBoot(around.self(), line)));
+        return found;
+    }
+
+    List<Reason> volumes(GroupDefinition group, Call call) throws HostException {
+        List<Reason> found = new ArrayList<>();
         for (Volume volume : group.volumes()) {
             found.addAll(around.host().mirror().findings(group.name(), volume, call));
         }
-        startedAtBoot(group).forEach(line -> found.add(ReadinessRules.startedAtBoot(around.self(), line)));
         return found;
     }
 

@@ -14,21 +14,16 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.MemberView;
 import sfo.protocol.json.Json;
 
-/** Enables and starts the agent's systemd unit on a new appliance. */
-public final class AgentService {
+/**
+ * Enables and starts the agent's systemd unit on a new appliance.
+ *
+ * @param systemd whether systemd manages this host
+ */
+public record AgentService(Exec exec, boolean systemd) {
     private static final String UNIT = "sfo-agent.service";
     private static final Path SETTINGS = Path.of("/etc/sfo", NewAppliance.SETTINGS);
     private static final Duration QUERY = Duration.ofSeconds(15);
     private static final Duration POLL = Duration.ofMillis(200);
-
-    private final Exec exec;
-    private final boolean systemd;
-
-    /** @param systemd whether systemd manages this host */
-    public AgentService(Exec exec, boolean systemd) {
-        this.exec = exec;
-        this.systemd = systemd;
-    }
 
     /** Whether the unit is installed and starts an agent with this settings file. */
     public boolean reads(Path settings) throws HostException {

@@ -95,8 +95,9 @@ public final class JoinService implements AutoCloseable {
                             + settings.appliance() + ", run: sfo token create"));
             Introduction joiner = request.appliance();
             check(joiner, token.replaces());
-            String certificate = CertificateSigner.sign(
-                    authorityKey, settings.tls().authority(), joiner.appliance(), request.publicKey());
+            String certificate = CertificateSigner.renew(
+                            authorityKey, settings.tls().authority(), joiner.appliance(), request.publicKey())
+                    .certificate();
             tokens.remove(token::equals);
             if (token.replaces().isEmpty()) {
                 registry.add(PeerRegistry.peer(joiner));

@@ -93,16 +93,14 @@ public record Renewals(Settings settings, HelloClient client) {
         return new PeerEndpoint<>(
                 WebCertificateRequest.PATH,
                 WebCertificateRequest.class,
-                (caller, request) -> settings.peers().stream()
-                        .filter(peer -> peer.appliance().equals(caller) && !peer.witness())
-                        .findFirst()
+                (caller, request) -> settings.server(caller)
                         .map(peer -> signWeb(caller, peer.host(), request))
                         .orElseGet(() ->
                                 RenewalRequest.Reply.refused("does not know " + caller + " as a peer that can serve")));
     }
 
     private RenewalRequest.Reply answer(String caller, RenewalRequest request) {
-        if (settings.peers().stream().noneMatch(peer -> peer.appliance().equals(caller))) {
+        if (settings.peer(caller).isEmpty()) {
             log.warn("refused to renew the certificate of {}, which is not a peer", caller);
             return RenewalRequest.Reply.refused("does not know " + caller + " as a peer");
         }

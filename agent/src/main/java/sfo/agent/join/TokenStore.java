@@ -19,7 +19,7 @@ import sfo.ops.exec.Durable;
 import sfo.protocol.json.Json;
 
 /** The unused join tokens, in a file beside the peers file. Only the hashes of their secrets are stored. Not thread-safe. */
-final class TokenStore {
+record TokenStore(Settings settings, Clock clock) {
     static final String FILE = "join-tokens.json";
 
     /**
@@ -28,16 +28,6 @@ final class TokenStore {
     record Entry(String sha256, Instant expires, Optional<String> replaces) {}
 
     record Content(List<Entry> tokens) {}
-
-    private final Settings settings;
-    private final Path file;
-    private final Clock clock;
-
-    TokenStore(Settings settings, Clock clock) {
-        this.settings = settings;
-        this.file = settings.joining().peersFile().orElseThrow().resolveSibling(FILE);
-        this.clock = clock;
-    }
 
     JoinToken.Issued issue(Duration validity, Optional<String> replaces) throws IOException {
 
@@ -71,16 +61,20 @@ final class TokenStore {
     }
 
     List<Entry> valid() throws IOException {
-        if (!Files.exists(file)) {
+        if (!Files.exists(file())) {
             return new ArrayList<>();
         }
         Instant now = clock.instant();
-        return Json.MAPPER.readValue(file.toFile(), Content.class).tokens().stream()
+        return Json.MAPPER.readValue(file().toFile(), Content.class).tokens().stream()
                 .filter(entry -> now.isBefore(entry.expires()))
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
     private void write(List<Entry> entries) throws IOException {
-        Durable.write(file, Json.bytes(new Content(entries)));
+        Durable.write(file(), Json.bytes(new Content(entries)));
+    }
+
+    private Path file() {
+        return settings.joining().peersFile().orElseThrow().resolveSibling(FILE);
     }
 }

@@ -2,12 +2,11 @@ package sfo.agent.journal;
 
 import akka.persistence.serialization.MessageFormats.PersistentMessage;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -312,10 +311,10 @@ public final class Journal {
             for (Path file : files) {
                 Path copied = to.resolve(file.getFileName().toString());
                 Files.copy(file, copied, StandardCopyOption.COPY_ATTRIBUTES);
-                sync(copied);
+                Durable.sync(copied);
             }
         }
-        sync(to);
+        Durable.sync(to);
     }
 
     /** Removes a partial copy, which could be mistaken for a complete one. */
@@ -331,16 +330,6 @@ public final class Journal {
     }
 
     private static void durable(Path file, String text) throws IOException {
-        Path whole = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(whole, text);
-        sync(whole);
-        Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
-        sync(file.resolveSibling("."));
-    }
-
-    private static void sync(Path fileOrFolder) throws IOException {
-        try (FileChannel channel = FileChannel.open(fileOrFolder, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        Durable.write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -56,8 +56,7 @@ final class JournalLog {
     /** Rewrites the log with only its complete and intact records, in order. */
     static void keepWhatIsGood(Path log) throws IOException {
         List<byte[]> good = new ArrayList<>();
-        boolean all = read(Files.readAllBytes(log), good);
-        if (!all) {
+        if (!read(Files.readAllBytes(log), good)) {
             Durable.write(log, written(good));
         }
     }

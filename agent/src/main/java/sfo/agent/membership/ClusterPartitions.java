@@ -10,13 +10,6 @@ import sfo.protocol.peer.Hello;
  * current cluster.
  */
 final class ClusterPartitions {
-    enum Verdict {
-        /** Stay: this agent and the peer are in the same cluster, or soon will be. */
-        STAY,
-        /** Restart the actor system and join the peer's cluster. */
-        YIELD
-    }
-
     private ClusterPartitions() {}
 
     /**
@@ -40,38 +33,38 @@ final class ClusterPartitions {
 
     /**
      * Decides whether this agent must leave its cluster and join the peer's. At most one of the two agents yields. The
-     * caller must not act on the verdict while a saga is running.
+     * caller must not act on the result while a saga is running.
      */
-    static Verdict judge(Hello self, Hello peer) {
+    static boolean mustYield(Hello self, Hello peer) {
         // Ignore a peer that does not list itself as a member. A peer that was just downed may still report its former
         // cluster.
         if (self.cluster().isEmpty() || peer.cluster().isEmpty() || !peer.lists(peer.uid())) {
-            return Verdict.STAY;
+            return false;
         }
         boolean listsPeer = self.lists(peer.uid());
         boolean listedByPeer = peer.lists(self.uid());
         if (listsPeer && listedByPeer) {
-            return Verdict.STAY;
+            return false;
         }
         Hello.Cluster mine = self.cluster().get();
         Hello.Cluster theirs = peer.cluster().get();
         if (!mine.id().equals(theirs.id())) {
-            return mine.compareTo(theirs) > 0 ? Verdict.YIELD : Verdict.STAY;
+            return mine.compareTo(theirs) > 0;
         }
         if (listsPeer) {
-            return Verdict.YIELD;
+            return true;
         }
         if (listedByPeer) {
-            return Verdict.STAY;
+            return false;
         }
-        return leftEachOther(self, peer);
+        return losesTie(self, peer);
     }
 
     /**
      * Breaks the tie when each side has downed the other. The side with the higher claim stays. If the claims are
      * equal, the larger side stays, and if the sizes are equal too, the appliance whose name sorts first.
      */
-    private static Verdict leftEachOther(Hello self, Hello peer) {
+    private static boolean losesTie(Hello self, Hello peer) {
         int order = self.highestClaim().compareTo(peer.highestClaim());
         if (order == 0) {
             order = Integer.compare(self.members().size(), peer.members().size());
@@ -79,6 +72,6 @@ final class ClusterPartitions {
         if (order == 0) {
             order = peer.appliance().compareTo(self.appliance());
         }
-        return order < 0 ? Verdict.YIELD : Verdict.STAY;
+        return order < 0;
     }
 }

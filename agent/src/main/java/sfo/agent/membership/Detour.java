@@ -137,8 +137,7 @@ public final class Detour {
 
     private boolean receive(String caller, Relay relay, Consumer<PeerMessage> receiver) {
         Optional<SerializerWithStringManifest> serializer = serializer();
-        if (serializer.isEmpty()
-                || settings.peers().stream().noneMatch(peer -> peer.appliance().equals(caller))) {
+        if (serializer.isEmpty() || settings.peer(caller).isEmpty()) {
             return false;
         }
         synchronized (this) {

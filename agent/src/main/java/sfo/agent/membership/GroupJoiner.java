@@ -40,13 +40,9 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
 
     private record Heard(HelloWatch.Sighting sighting) implements Command {}
 
-    private enum Tick implements Command {
-        INSTANCE
-    }
+    private record Tick() implements Command {}
 
-    private enum ViewChanged implements Command {
-        INSTANCE
-    }
+    private record ViewChanged() implements Command {}
 
     /** The joiner's interface to the agent. All methods are thread-safe. */
     public interface Surroundings {
@@ -57,11 +53,8 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         /** This agent's current reply to a hello. */
         Hello self();
 
-        /** Sets the cluster that the hello endpoint reports. */
-        void inCluster(Hello.Cluster cluster);
-
-        /** Clears the cluster that the hello endpoint reports. */
-        void inNoCluster();
+        /** Sets or clears the cluster that the hello endpoint reports. */
+        void inCluster(Optional<Hello.Cluster> cluster);
 
         /** Ends this actor system and starts another one. */
         void restart(String why);
@@ -106,9 +99,9 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         listener = sighting -> self.tell(new Heard(sighting));
         agent.hellos().add(listener);
         agent.hellos().pace(HelloWatch.Pace.LOOKING);
-        timers.startTimerWithFixedDelay(Tick.INSTANCE, LOOKING);
+        timers.startTimerWithFixedDelay(new Tick(), LOOKING);
         ActorRef<ClusterDomainEvent> changes =
-                context.messageAdapter(ClusterDomainEvent.class, change -> ViewChanged.INSTANCE);
+                context.messageAdapter(ClusterDomainEvent.class, change -> new ViewChanged());
         cluster.subscriptions().tell(Subscribe.create(changes.narrow(), MemberEvent.class));
         cluster.subscriptions().tell(Subscribe.create(changes.narrow(), ReachabilityEvent.class));
     }
@@ -139,7 +132,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         }
         Hello self = agent.self();
         if (cluster.isTerminated()) {
-            agent.inNoCluster();
+            agent.inCluster(Optional.empty());
             restart(self, "this appliance was removed from its cluster");
         } else if (member || self.lists(self.uid())) {
             if (!member) {
@@ -156,9 +149,9 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
 
     private void becameMember() {
         member = true;
-        timers.cancel(Tick.INSTANCE);
+        timers.cancel(new Tick());
         if (joining != null) {
-            agent.inCluster(joining.cluster().orElseThrow());
+            agent.inCluster(joining.cluster());
         }
     }
 
@@ -190,7 +183,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         getContext().getLog().info("no existing cluster found; forming a new cluster");
         joining = null;
         // Publish the cluster first, so that a peer that starts now joins it instead of forming its own.
-        agent.inCluster(formed);
+        agent.inCluster(Optional.of(formed));
         cluster.manager().tell(Join.create(cluster.selfMember().address()));
     }
 
@@ -200,10 +193,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
             return;
         }
         joining = peer;
-        Settings.Peer at = agent.settings().peers().stream()
-                .filter(p -> p.appliance().equals(peer.appliance()))
-                .findFirst()
-                .orElseThrow();
+        Settings.Peer at = agent.settings().peer(peer.appliance()).orElseThrow();
         getContext().getLog().info("joining the cluster of {}", peer.appliance());
         cluster.manager().tell(Join.create(AddressFromURIString.parse(PeerMessenger.address(at.host(), at.port()))));
     }
@@ -213,7 +203,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
             if (isOneCluster(self, peer)) {
                 adoptOlderName(self, peer);
             }
-            if (ClusterPartitions.judge(self, peer) == ClusterPartitions.Verdict.STAY) {
+            if (!ClusterPartitions.mustYield(self, peer)) {
                 leftBehindSince.remove(peer.appliance());
             } else if (!self.cluster()
                     .map(Hello.Cluster::id)
@@ -232,9 +222,9 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
     private void pace(boolean together) {
         agent.hellos().pace(together ? HelloWatch.Pace.TOGETHER : HelloWatch.Pace.LISTENING);
         if (together) {
-            timers.cancel(Tick.INSTANCE);
-        } else if (!timers.isTimerActive(Tick.INSTANCE)) {
-            timers.startTimerWithFixedDelay(Tick.INSTANCE, MEMBER);
+            timers.cancel(new Tick());
+        } else if (!timers.isTimerActive(new Tick())) {
+            timers.startTimerWithFixedDelay(new Tick(), MEMBER);
         }
     }
 
@@ -260,7 +250,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         if (self.cluster().isPresent()
                 && peer.cluster().isPresent()
                 && peer.cluster().get().compareTo(self.cluster().get()) < 0) {
-            agent.inCluster(peer.cluster().get());
+            agent.inCluster(peer.cluster());
         }
     }
 

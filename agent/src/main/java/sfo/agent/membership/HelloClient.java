@@ -25,7 +25,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -182,8 +181,6 @@ public final class HelloClient implements AutoCloseable {
                         + certified + "\": correct sfo.peers in the settings file");
             }
             return hello;
-        } catch (SSLPeerUnverifiedException e) {
-            throw new CompletionException(e);
         } catch (IOException e) {
             throw new CompletionException(e);
         }

@@ -13,7 +13,6 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -47,21 +46,16 @@ public final class HelloServer implements AutoCloseable {
     }
 
     private final HttpsServer server;
-    private final ExecutorService workers;
+    private final ThreadPoolExecutor workers;
     private final Semaphore requests = new Semaphore(REQUEST_THREADS);
     private volatile @Nullable List<PeerEndpoint<?>> endpoints;
-
-    private HelloServer(HttpsServer server, ExecutorService workers) {
-        this.server = server;
-        this.workers = workers;
-    }
 
     /**
      * @param self called on any of the server's threads, must not block
      * @throws IOException if the port cannot be bound
      */
-    public static HelloServer start(String host, int port, SSLContext tls, Supplier<Hello> self) throws IOException {
-        HttpsServer server = HttpsServer.create(new InetSocketAddress(host, port), 64);
+    public HelloServer(String host, int port, SSLContext tls, Supplier<Hello> self) throws IOException {
+        server = HttpsServer.create(new InetSocketAddress(host, port), 64);
         server.setHttpsConfigurator(new HttpsConfigurator(tls) {
             @Override
             public void configure(HttpsParameters parameters) {
@@ -74,7 +68,7 @@ public final class HelloServer implements AutoCloseable {
         });
         server.createContext("/hello", exchange -> answer(exchange, self));
         // When the pool and queue are full, connections are dropped. Peers retry after a second.
-        ThreadPoolExecutor workers = new ThreadPoolExecutor(
+        workers = new ThreadPoolExecutor(
                 THREADS,
                 THREADS,
                 30,
@@ -83,10 +77,8 @@ public final class HelloServer implements AutoCloseable {
                 Thread.ofPlatform().daemon().name("hello").factory());
         workers.allowCoreThreadTimeOut(true);
         server.setExecutor(workers);
-        HelloServer started = new HelloServer(server, workers);
-        server.createContext("/", started::dispatch);
+        server.createContext("/", this::dispatch);
         server.start();
-        return started;
     }
 
     /** Until this is called, requests other than hellos are answered with status 503. */

@@ -125,10 +125,6 @@ public final class HelloWatch implements AutoCloseable {
         return at != null && System.nanoTime() - at < Timings.SILENT.toNanos();
     }
 
-    private void seen(String appliance) {
-        lastSeen.put(appliance, new PeerResponse(Instant.now(), System.nanoTime()));
-    }
-
     /** Runs only on the scheduler's thread. */
     private void round() {
         if (next != null) {
@@ -165,7 +161,7 @@ public final class HelloWatch implements AutoCloseable {
                 appliance, Instant.now(), Optional.ofNullable(hello), cause instanceof ConnectException, silence);
         Sighting before = latest.put(appliance, sighting);
         if (hello != null) {
-            seen(appliance);
+            lastSeen.put(appliance, new PeerResponse(Instant.now(), System.nanoTime()));
             boots.put(
                     appliance,
                     boots.getOrDefault(appliance, Boots.NONE).after(hello.bootIdentity(), System.nanoTime()));

@@ -58,7 +58,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     private final Consumer<List<Hello.Member>> publish;
     private final Cluster cluster;
     private final Map<String, String> names = new LinkedHashMap<>();
-    private final Set<String> witnesses = new HashSet<>();
     private final Map<UniqueAddress, Member> members = new LinkedHashMap<>();
     private final Set<UniqueAddress> unreachable = new HashSet<>();
     /** When the downing of each member was requested. */
@@ -83,9 +82,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
                 PeerMessenger.address(
                         settings.endpoint().host(), settings.endpoint().port()),
                 settings.appliance());
-        if (settings.witness()) {
-            witnesses.add(settings.appliance());
-        }
         readPeers();
         cluster.subscriptions()
                 .tell(Subscribe.create(
@@ -96,31 +92,31 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     private void readPeers() {
         for (Settings.Peer peer : settings.peers()) {
             names.put(PeerMessenger.address(peer.host(), peer.port()), peer.appliance());
-            if (peer.witness()) {
-                witnesses.add(peer.appliance());
-            }
         }
     }
 
     @Override
     public Receive<Command> createReceive() {
-        return newReceiveBuilder()
-                .onMessage(Get.class, this::get)
-                .onMessage(DownAppliance.class, this::down)
-                .onMessage(PeerAdded.class, added -> peerAdded())
-                .onMessage(Changed.class, this::changed)
-                .build();
+        return newReceiveBuilder().onAnyMessage(this::onCommand).build();
     }
 
-    private Behavior<Command> get(Get get) {
-        get.replyTo().tell(view());
+    private Behavior<Command> onCommand(Command command) {
+        switch (command) {
+            case Get get -> get.replyTo().tell(view());
+            case DownAppliance down -> down(down);
+            case PeerAdded _ -> {
+                readPeers();
+                publishView();
+            }
+            case Changed changed -> changed(changed);
+        }
         return this;
     }
 
-    private Behavior<Command> down(DownAppliance down) {
+    private void down(DownAppliance down) {
         if (down.appliance().equals(settings.appliance())) {
             getContext().getLog().error("ignoring a request to remove this appliance from its own cluster");
-            return this;
+            return;
         }
         for (Member member : members.values()) {
             if (name(member.address()).equals(down.appliance())) {
@@ -128,7 +124,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
                 downIfMissed(member);
             }
         }
-        return this;
     }
 
     private void downIfMissed(Member member) {
@@ -150,7 +145,7 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
         }
     }
 
-    private Behavior<Command> changed(Changed changed) {
+    private void changed(Changed changed) {
         switch (changed.event()) {
             case ClusterEvent.MemberRemoved removed -> {
                 members.remove(removed.member().uniqueAddress());
@@ -173,18 +168,13 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
             }
             case ClusterEvent.LeaderChanged event -> leader = event.getLeader();
             default -> {
-                return this;
+                return;
             }
         }
-        return publishView();
+        publishView();
     }
 
-    private Behavior<Command> peerAdded() {
-        readPeers();
-        return publishView();
-    }
-
-    private Behavior<Command> publishView() {
+    private void publishView() {
         publish.accept(members.values().stream()
                 .map(member -> new Hello.Member(
                         name(member.address()),
@@ -192,7 +182,6 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
                         member.uniqueAddress().longUid(),
                         state(member)))
                 .toList());
-        return this;
     }
 
     private void told(Member member, String what) {
@@ -216,14 +205,17 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     }
 
     private Views.MemberView shown(String name, String address, @Nullable Member member) {
+        boolean self = name.equals(settings.appliance());
         return new Views.MemberView(
                 name,
                 address,
                 isWaitingToJoin(name, member) ? "joining" : member == null ? "absent" : state(member),
-                name.equals(settings.appliance()),
+                self,
                 member != null && member.address().equals(leader),
                 hellos.lastSeen(name).map(PeerResponse::at),
-                witnesses.contains(name));
+                self
+                        ? settings.witness()
+                        : settings.peer(name).filter(Settings.Peer::witness).isPresent());
     }
 
     /** Whether the peer has restarted but cannot join yet, for example because another member is unreachable. */

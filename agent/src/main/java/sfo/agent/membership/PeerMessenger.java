@@ -15,18 +15,11 @@ import sfo.protocol.peer.PeerMessage;
 /**
  * Sends messages to other appliances' actors by address, whether or not they are cluster members. A running peer is not
  * always a member, because no node can join while a member is unreachable. Delivery is not confirmed. Thread-safe.
+ *
+ * @param system the current actor system; empty during a restart, when messages are dropped
  */
-public final class PeerMessenger {
+public record PeerMessenger(List<Settings.Peer> peers, Supplier<Optional<ActorSystem<Void>>> system) {
     private static final Logger log = LoggerFactory.getLogger(PeerMessenger.class);
-
-    private final List<Settings.Peer> peers;
-    private final Supplier<Optional<ActorSystem<Void>>> system;
-
-    /** @param system the current actor system; empty during a restart, when messages are dropped */
-    public PeerMessenger(List<Settings.Peer> peers, Supplier<Optional<ActorSystem<Void>>> system) {
-        this.peers = peers;
-        this.system = system;
-    }
 
     /**
      * @param actorName the name of an actor below {@code /user/agent}
@@ -36,12 +29,9 @@ public final class PeerMessenger {
         Settings.Peer peer = peers.stream()
                 .filter(known -> known.appliance().equals(appliance))
                 .findFirst()
-                .orElse(null);
-        if (peer == null) {
-            throw new IllegalArgumentException("appliance \"" + appliance + "\": expected one of "
-                    + peers.stream().map(Settings.Peer::appliance).toList()
-                    + "; other appliances are listed under sfo.peers in the settings file");
-        }
+                .orElseThrow(() -> new IllegalArgumentException("appliance \"" + appliance + "\": expected one of "
+                        + peers.stream().map(Settings.Peer::appliance).toList()
+                        + "; other appliances are listed under sfo.peers in the settings file"));
         Optional<ActorSystem<Void>> running = system.get();
         if (running.isEmpty()) {
             log.debug("message to {} dropped because the actor system is restarting: {}", appliance, message);

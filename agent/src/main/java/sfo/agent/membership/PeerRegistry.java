@@ -44,7 +44,7 @@ public final class PeerRegistry {
     }
 
     public Optional<Settings.Peer> find(String appliance) {
-        return peers.stream().filter(peer -> peer.appliance().equals(appliance)).findFirst();
+        return settings.peer(appliance);
     }
 
     /**

@@ -8,14 +8,11 @@ import sfo.agent.operations.AlertOperations.Delivery;
 import sfo.ops.exec.Probe;
 
 /** Calls a dead man's switch, which raises its own alarm when the calls stop. */
-final class Heartbeat {
+record Heartbeat(URI url, Probe<Optional<Delivery>> calls) {
     private static final Duration INTERVAL = Duration.ofSeconds(30);
 
-    final URI url;
-    private final Probe<Optional<Delivery>> calls = new Probe<>(Optional.empty());
-
     Heartbeat(URI url) {
-        this.url = url;
+        this(url, new Probe<>(Optional.empty()));
     }
 
     /** Starts a call if one is due, and does not wait for it. */

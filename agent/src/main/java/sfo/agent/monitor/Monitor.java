@@ -116,7 +116,8 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     public synchronized void use(SharedSettings shared, Supplier<MonitoringOperations> source) {
         List<Channel> wanted = channels(settings.monitoring(), shared.alerts());
         if (!wanted.equals(channels)) {
-            wanted.forEach(channel -> outboxes.computeIfAbsent(channel, Monitor::startOutbox));
+            wanted.forEach(channel ->
+                    outboxes.computeIfAbsent(channel, _ -> new Outbox(channel, Duration.ofSeconds(1)).start()));
             channels.stream()
                     .filter(channel -> !wanted.contains(channel))
                     .forEach(channel ->
@@ -126,7 +127,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         heartbeat = shared.alerts()
                 .heartbeat()
                 .map(URI::create)
-                .map(url -> heartbeat.filter(same -> same.url.equals(url)).orElseGet(() -> new Heartbeat(url)));
+                .map(url -> heartbeat.filter(same -> same.url().equals(url)).orElseGet(() -> new Heartbeat(url)));
         if (!on
                 && (settings.monitoring().isOn()
                         || !wanted.isEmpty()
@@ -149,12 +150,6 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         shared.webhooks().forEach(url -> all.add(new Webhook(URI.create(url))));
         shared.mail().ifPresent(mail -> all.add(Mailer.of(mail)));
         return List.copyOf(all);
-    }
-
-    private static Outbox startOutbox(Channel channel) {
-        Outbox outbox = new Outbox(channel, Duration.ofSeconds(1));
-        outbox.start();
-        return outbox;
     }
 
     /** The latest observation; empty before the first observation, and while the state cannot be determined. */

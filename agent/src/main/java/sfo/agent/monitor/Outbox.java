@@ -32,8 +32,9 @@ final class Outbox implements AutoCloseable {
                 Thread.ofPlatform().daemon().name("alerts " + channel.name()).unstarted(this::run);
     }
 
-    void start() {
+    Outbox start() {
         thread.start();
+        return this;
     }
 
     /**

@@ -25,6 +25,7 @@ import sfo.config.load.Settings;
 import sfo.ops.exec.SecretFile;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.events.SagaEvent.Outcome;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.SharedSettings;
@@ -122,9 +123,8 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
         return new PeerEndpoint<>(
                 SharedSettings.PATH,
                 SharedSettings.class,
-                (caller, theirs) -> settings().peers().stream()
-                        .filter(peer -> peer.appliance().equals(caller))
-                        .findFirst()
+                (caller, theirs) -> settings()
+                        .peer(caller)
                         .map(peer -> peer.witness()
                                 ? new SharedSettings.Reply(current().forWitness(), "", "")
                                 : adopt(theirs))

@@ -61,10 +61,8 @@ public record ReplicaRepairs(Supplier<Settings> settings, Supplier<HelloClient> 
     /** Either network may be the only one that works, so the address that last {@code answered} is tried first. */
     private byte[] ask(String other, String path, Object request, AtomicReference<String> answered)
             throws HostException {
-        Settings.Peer peer = settings.get().servers().stream()
-                .filter(it -> it.appliance().equals(other))
-                .findFirst()
-                .orElseThrow(() -> new HostException(other + " is not a peer"));
+        Settings.Peer peer =
+                settings.get().server(other).orElseThrow(() -> new HostException(other + " is not a peer"));
         HostException failure = new HostException(other + " is not responding");
         for (String host : Stream.of(answered.get(), peer.mirrorAddress(), peer.host())
                 .filter(it -> !it.isEmpty())

@@ -21,7 +21,7 @@ public interface Part extends AutoCloseable {
      * Spawns this part's actors at {@code /user/agent/NAME}. Called for each actor system, once
      * {@link AgentContext#membership} is available. Watch an actor here if its termination should end the actor system.
      */
-    void start(ActorContext<?> context, AgentContext agent);
+    default void start(ActorContext<?> context, AgentContext agent) {}
 
     /** The endpoints at which this part answers other agents' requests. Called once, after every part is open. */
     default List<PeerEndpoint<?>> endpoints() {

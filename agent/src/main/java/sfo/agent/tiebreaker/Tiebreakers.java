@@ -138,7 +138,8 @@ public record Tiebreakers(Supplier<Settings> settings, Supplier<HelloClient> pee
     }
 
     private Optional<Login> ask(String member, String path, TiebreakerRequest request) throws HostException {
-        Settings.Peer peer = server(member).orElseThrow(() -> new HostException(member + " is not a peer"));
+        Settings.Peer peer =
+                settings.get().server(member).orElseThrow(() -> new HostException(member + " is not a peer"));
         try {
             Reply reply = peers.get().post(peer, path, request, Reply.class).join();
             if (!reply.error().isEmpty()) {
@@ -148,12 +149,6 @@ public record Tiebreakers(Supplier<Settings> settings, Supplier<HelloClient> pee
         } catch (CompletionException e) {
             throw new HostException("no answer from " + member + ": " + HelloClient.describe(e), e);
         }
-    }
-
-    private Optional<Settings.Peer> server(String name) {
-        return settings.get().servers().stream()
-                .filter(peer -> peer.appliance().equals(name))
-                .findFirst();
     }
 
     /** @param groups finds a group's definition on this appliance */
@@ -179,7 +174,7 @@ public record Tiebreakers(Supplier<Settings> settings, Supplier<HelloClient> pee
     private PeerEndpoint<?> endpoint(String path, Handler handler) {
         return new PeerEndpoint<>(path, TiebreakerRequest.class, (caller, request) -> {
             try {
-                return server(caller).isPresent()
+                return settings.get().server(caller).isPresent()
                         ? new Reply("", handler.answer(caller, request))
                         : new Reply(caller + " is a witness, or not a peer", Optional.empty());
             } catch (HostException e) {

@@ -36,21 +36,15 @@ public final class CertificateSigner {
     private CertificateSigner() {}
 
     /**
-     * Signs a member certificate for the public key.
+     * Signs a member certificate for the public key, and extends the CA's certificate. Changes no file.
      *
      * @param publicKey Base64 of the key's X.509 encoding
-     * @return the certificate, as Base64 of its DER encoding
      * @throws Invalid if the key is not an RSA key of at least 2048 bits
      */
-    public static String sign(Path authorityKey, Path authority, String appliance, String publicKey)
-            throws HostException {
-        return renew(authorityKey, authority, appliance, publicKey).certificate();
-    }
-
-    /** Like {@link #sign}, but also extends the CA's certificate. Changes no file. */
     public static Renewed renew(Path authorityKey, Path authority, String appliance, String publicKey)
             throws HostException {
-        return run(authorityKey, authority, List.of(appliance), publicKey);
+        parse(publicKey);
+        return launch(authorityKey, authority, List.of(appliance), publicKey);
     }
 
     /**
@@ -60,7 +54,8 @@ public final class CertificateSigner {
      */
     public static Renewed signWeb(Path authorityKey, Path authority, List<String> names, String publicKey)
             throws HostException {
-        return run(authorityKey, authority, names, publicKey);
+        parse(publicKey);
+        return launch(authorityKey, authority, names, publicKey);
     }
 
     /** Signs a copy of the CA's certificate that permits only these names; see {@link Keys#constrain}. */
@@ -70,12 +65,6 @@ public final class CertificateSigner {
                 authority,
                 Stream.concat(Stream.of(CONSTRAIN), names.stream()).toList(),
                 "");
-    }
-
-    private static Renewed run(Path authorityKey, Path authority, List<String> names, String publicKey)
-            throws HostException {
-        parse(publicKey);
-        return launch(authorityKey, authority, names, publicKey);
     }
 
     private static Renewed launch(Path authorityKey, Path authority, List<String> names, String publicKey)

@@ -19,20 +19,14 @@ public final class Credentials {
     private final String appliance;
     private volatile Loaded loaded;
 
-    private Credentials(Settings.Tls files, String appliance, Loaded loaded) {
+    /** @throws StartRefused as {@link Tls#check} does */
+    public Credentials(Settings.Tls files, String appliance) {
         this.files = files;
         this.appliance = appliance;
-        this.loaded = loaded;
-    }
-
-    /** @throws StartRefused as {@link Tls#check} does */
-    public static Credentials load(Settings.Tls files, String appliance) {
         Tls.check(files, appliance);
         try {
-            Certificates certificates =
-                    new Certificates(Pem.certificate(files.certificate()), Pem.certificate(files.authority()));
-            SSLContext context = Tls.context(Pem.key(files.key()), certificates, false);
-            return new Credentials(files, appliance, new Loaded(certificates, context));
+            Certificates certificates = Certificates.of(files);
+            loaded = new Loaded(certificates, Tls.context(Pem.key(files.key()), certificates, false));
         } catch (IOException | GeneralSecurityException e) {
             throw new StartRefused("cannot use the keys in " + files + ": " + e.getMessage(), e);
         }

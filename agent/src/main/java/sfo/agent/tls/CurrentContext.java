@@ -19,60 +19,56 @@ import javax.net.ssl.TrustManager;
  */
 final class CurrentContext extends SSLContext {
     CurrentContext(Supplier<SSLContext> current) {
-        super(new Spi(current), current.get().getProvider(), current.get().getProtocol());
+        super(delegating(current), current.get().getProvider(), current.get().getProtocol());
     }
 
-    private static final class Spi extends SSLContextSpi {
-        private final Supplier<SSLContext> current;
+    private static SSLContextSpi delegating(Supplier<SSLContext> current) {
+        return new SSLContextSpi() {
+            @Override
+            protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random)
+                    throws KeyManagementException {
+                throw new KeyManagementException("the context is already initialized");
+            }
 
-        Spi(Supplier<SSLContext> current) {
-            this.current = current;
-        }
+            @Override
+            protected SSLSocketFactory engineGetSocketFactory() {
+                return current.get().getSocketFactory();
+            }
 
-        @Override
-        protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random)
-                throws KeyManagementException {
-            throw new KeyManagementException("the context is already initialized");
-        }
+            @Override
+            protected SSLServerSocketFactory engineGetServerSocketFactory() {
+                return current.get().getServerSocketFactory();
+            }
 
-        @Override
-        protected SSLSocketFactory engineGetSocketFactory() {
-            return current.get().getSocketFactory();
-        }
+            @Override
+            protected SSLEngine engineCreateSSLEngine() {
+                return current.get().createSSLEngine();
+            }
 
-        @Override
-        protected SSLServerSocketFactory engineGetServerSocketFactory() {
-            return current.get().getServerSocketFactory();
-        }
+            @Override
+            protected SSLEngine engineCreateSSLEngine(String host, int port) {
+                return current.get().createSSLEngine(host, port);
+            }
 
-        @Override
-        protected SSLEngine engineCreateSSLEngine() {
-            return current.get().createSSLEngine();
-        }
+            @Override
+            protected SSLSessionContext engineGetServerSessionContext() {
+                return current.get().getServerSessionContext();
+            }
 
-        @Override
-        protected SSLEngine engineCreateSSLEngine(String host, int port) {
-            return current.get().createSSLEngine(host, port);
-        }
+            @Override
+            protected SSLSessionContext engineGetClientSessionContext() {
+                return current.get().getClientSessionContext();
+            }
 
-        @Override
-        protected SSLSessionContext engineGetServerSessionContext() {
-            return current.get().getServerSessionContext();
-        }
+            @Override
+            protected SSLParameters engineGetDefaultSSLParameters() {
+                return current.get().getDefaultSSLParameters();
+            }
 
-        @Override
-        protected SSLSessionContext engineGetClientSessionContext() {
-            return current.get().getClientSessionContext();
-        }
-
-        @Override
-        protected SSLParameters engineGetDefaultSSLParameters() {
-            return current.get().getDefaultSSLParameters();
-        }
-
-        @Override
-        protected SSLParameters engineGetSupportedSSLParameters() {
-            return current.get().getSupportedSSLParameters();
-        }
+            @Override
+            protected SSLParameters engineGetSupportedSSLParameters() {
+                return current.get().getSupportedSSLParameters();
+            }
+        };
     }
 }

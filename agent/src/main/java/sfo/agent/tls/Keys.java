@@ -1,7 +1,6 @@
 package sfo.agent.tls;
 
 import java.io.IOException;
-import java.io.StringWriter;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,8 +45,6 @@ import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
-import org.bouncycastle.util.io.pem.PemObject;
-import org.bouncycastle.util.io.pem.PemWriter;
 import sfo.agent.startup.StartRefused;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Invalid;
@@ -193,11 +190,6 @@ public final class Keys {
                                     new X500Name("CN=Dashboard of " + names.get(1)),
                                     key,
                                     WEB_DAYS)
-                            .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
-                            .addExtension(
-                                    Extension.keyUsage,
-                                    true,
-                                    new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyEncipherment))
                             .addExtension(
                                     Extension.extendedKeyUsage,
                                     true,
@@ -313,9 +305,6 @@ public final class Keys {
             throws CertIOException, GeneralSecurityException, OperatorCreationException {
         X509v3CertificateBuilder builder = issuedBy(
                         authority.certificate(), new X500Name("CN=" + appliance), key, YEARS * 365)
-                .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
-                .addExtension(
-                        Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyEncipherment))
                 .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
                     KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
                 }))
@@ -327,8 +316,8 @@ public final class Keys {
     }
 
     /**
-     * Begins a certificate with key identifiers, which strict verifiers such as Python 3.13 require. A CA certificate
-     * created before 0.3.0 has no key identifier until its validity is extended.
+     * Begins a leaf certificate with key identifiers, which strict verifiers such as Python 3.13 require. A CA
+     * certificate created before 0.3.0 has no key identifier until its validity is extended.
      */
     private static X509v3CertificateBuilder issuedBy(
             X509Certificate authority, X500Name subject, PublicKey key, long days)
@@ -340,7 +329,10 @@ public final class Keys {
                 .addExtension(
                         Extension.authorityKeyIdentifier,
                         false,
-                        new AuthorityKeyIdentifier(issuerKey.getKeyIdentifier()));
+                        new AuthorityKeyIdentifier(issuerKey.getKeyIdentifier()))
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+                .addExtension(
+                        Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyEncipherment));
     }
 
     private static SubjectKeyIdentifier identifier(X509Certificate authority) throws GeneralSecurityException {
@@ -396,11 +388,7 @@ public final class Keys {
         Path whole = file.resolveSibling(file.getFileName() + ".new");
         Files.deleteIfExists(whole);
         Files.createFile(whole, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        StringWriter text = new StringWriter();
-        try (PemWriter writer = new PemWriter(text)) {
-            writer.writeObject(new PemObject(type, content));
-        }
-        Files.writeString(whole, text.toString(), StandardOpenOption.WRITE);
+        Files.writeString(whole, Pem.text(type, content), StandardOpenOption.WRITE);
         Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
     }
 }

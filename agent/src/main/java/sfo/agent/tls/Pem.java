@@ -48,8 +48,7 @@ final class Pem {
     /** @throws IOException if the file can't be read, or holds no certificate */
     static X509Certificate certificate(Path file) throws IOException {
         try {
-            return (X509Certificate)
-                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(read(file)));
+            return parse(read(file));
         } catch (CertificateException e) {
             throw new IOException(
                     file + ": expected a certificate (-----BEGIN CERTIFICATE-----): " + e.getMessage(), e);
@@ -66,21 +65,27 @@ final class Pem {
     /** @param base64 the certificate's DER encoding in Base64 */
     static X509Certificate decode(String base64) throws IOException {
         try {
-            return (X509Certificate) CertificateFactory.getInstance("X.509")
-                    .generateCertificate(
-                            new ByteArrayInputStream(Base64.getDecoder().decode(base64)));
+            return parse(Base64.getDecoder().decode(base64));
         } catch (CertificateException | IllegalArgumentException e) {
             throw new IOException("expected a certificate: " + e.getMessage(), e);
         }
     }
 
+    private static X509Certificate parse(byte[] encoded) throws CertificateException {
+        return (X509Certificate)
+                CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded));
+    }
+
     static String text(X509Certificate certificate) throws IOException {
         try {
-            return "-----BEGIN CERTIFICATE-----\n"
-                    + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(certificate.getEncoded())
-                    + "\n-----END CERTIFICATE-----\n";
+            return text("CERTIFICATE", certificate.getEncoded());
         } catch (CertificateException e) {
             throw new IOException("cannot encode the certificate: " + e.getMessage(), e);
         }
+    }
+
+    static String text(String type, byte[] der) {
+        return "-----BEGIN " + type + "-----\n"
+                + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der) + "\n-----END " + type + "-----\n";
     }
 }

@@ -3,15 +3,14 @@ package sfo.agent.tls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.HexFormat;
 import java.util.Objects;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import sfo.protocol.model.Sha256;
 
 /** Trusts only servers certified by the CA with a given fingerprint. The server must send the CA's certificate. */
 public final class PinnedAuthority implements X509TrustManager {
@@ -34,14 +33,10 @@ public final class PinnedAuthority implements X509TrustManager {
     /** The SHA-256 of a certificate file's DER encoding, in hexadecimal. */
     public static String fingerprint(Path file) throws IOException {
         try {
-            return fingerprint(Pem.certificate(file));
+            return Sha256.of(Pem.certificate(file).getEncoded());
         } catch (GeneralSecurityException e) {
             throw new IOException("cannot compute the fingerprint of " + file + ": " + e, e);
         }
-    }
-
-    private static String fingerprint(X509Certificate certificate) throws GeneralSecurityException {
-        return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded()));
     }
 
     /** A context for a client that has no certificate yet. It accepts only members of the pinned CA. */
@@ -60,7 +55,7 @@ public final class PinnedAuthority implements X509TrustManager {
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
         X509Certificate last = chain[chain.length - 1];
         try {
-            if (!fingerprint(last).equals(pin)) {
+            if (!Sha256.of(last.getEncoded()).equals(pin)) {
                 throw new Mismatch();
             }
             Tls.trusting(last).checkServerTrusted(chain, type);

@@ -2,7 +2,7 @@ package sfo.agent.tls;
 
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import sfo.agent.rules.backup.BackupParts;
+import sfo.protocol.model.Sha256;
 
 /** Random tokens, and the hashes under which they are stored. */
 public final class Secrets {
@@ -19,6 +19,6 @@ public final class Secrets {
 
     /** Returns the text's SHA-256 in hexadecimal. */
     public static String hash(String text) {
-        return BackupParts.sha256(text);
+        return Sha256.of(text);
     }
 }

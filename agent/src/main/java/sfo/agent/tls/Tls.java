@@ -10,6 +10,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Signature;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.CertificateParsingException;
@@ -82,10 +83,7 @@ public final class Tls {
 
     private static SSLContext context(Settings.Tls files, boolean sendAuthority) {
         try {
-            return context(
-                    Pem.key(files.key()),
-                    new Certificates(Pem.certificate(files.certificate()), Pem.certificate(files.authority())),
-                    sendAuthority);
+            return context(Pem.key(files.key()), Certificates.of(files), sendAuthority);
         } catch (IOException | GeneralSecurityException e) {
             throw new StartRefused("cannot use the keys in " + files + ": " + e.getMessage(), e);
         }
@@ -178,17 +176,19 @@ public final class Tls {
 
     static boolean belongTogether(PrivateKey key, X509Certificate certificate) {
         try {
-            byte[] text = "do these belong together?".getBytes(java.nio.charset.StandardCharsets.UTF_8);
-            Signature signature = Signature.getInstance("SHA256withRSA");
-            signature.initSign(key);
-            signature.update(text);
-            byte[] signed = signature.sign();
-            signature.initVerify(certificate.getPublicKey());
-            signature.update(text);
-            return signature.verify(signed);
+            return verifies("SHA256withRSA", key, certificate);
         } catch (GeneralSecurityException e) {
             return false;
         }
+    }
+
+    /** Whether the certificate verifies a signature that the key makes. */
+    static boolean verifies(String algorithm, PrivateKey key, Certificate certificate) throws GeneralSecurityException {
+        Signature signature = Signature.getInstance(algorithm);
+        signature.initSign(key);
+        byte[] signed = signature.sign();
+        signature.initVerify(certificate.getPublicKey());
+        return signature.verify(signed);
     }
 
     private static void inDate(Path file, X509Certificate certificate, String appliance) {

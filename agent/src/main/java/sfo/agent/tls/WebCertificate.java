@@ -13,7 +13,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -110,15 +109,11 @@ public final class WebCertificate {
             // Delete the certificate first, in case of a crash between the writes. A missing certificate is requested
             // again, whereas a certificate that does not match the key would be kept.
             Durable.delete(files.certificate());
-            SecretFile.write(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
-            SecretFile.write(files.certificate(), pem("CERTIFICATE", certificate));
+            SecretFile.write(
+                    files.key(), Pem.text("PRIVATE KEY", pair.getPrivate().getEncoded()));
+            SecretFile.write(files.certificate(), Pem.text("CERTIFICATE", certificate));
         } catch (GeneralSecurityException e) {
             throw new IOException("cannot create " + files.key(), e);
         }
-    }
-
-    private static String pem(String type, byte[] der) {
-        return "-----BEGIN " + type + "-----\n"
-                + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der) + "\n-----END " + type + "-----\n";
     }
 }

@@ -1,13 +1,10 @@
 package sfo.agent.tls;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -18,10 +15,8 @@ public final class WebTls {
     private WebTls() {}
 
     public static SSLContext context(Monitoring.Identity files) throws IOException {
-        try (InputStream in = Files.newInputStream(files.certificate())) {
-            Certificate[] chain = CertificateFactory.getInstance("X.509")
-                    .generateCertificates(in)
-                    .toArray(Certificate[]::new);
+        try {
+            Certificate[] chain = Certificates.readAll(files.certificate()).toArray(Certificate[]::new);
             if (chain.length == 0) {
                 throw new IOException(files.certificate() + ": expected a certificate (-----BEGIN CERTIFICATE-----)");
             }
@@ -43,16 +38,12 @@ public final class WebTls {
 
     private static void needPair(PrivateKey key, Certificate certificate, Monitoring.Identity files)
             throws GeneralSecurityException, IOException {
-        java.security.Signature signature = java.security.Signature.getInstance(
-                switch (key.getAlgorithm()) {
-                    case "RSA" -> "SHA256withRSA";
-                    case "EC" -> "SHA256withECDSA";
-                    default -> key.getAlgorithm();
-                });
-        signature.initSign(key);
-        byte[] signed = signature.sign();
-        signature.initVerify(certificate.getPublicKey());
-        if (!signature.verify(signed)) {
+        String algorithm = switch (key.getAlgorithm()) {
+            case "RSA" -> "SHA256withRSA";
+            case "EC" -> "SHA256withECDSA";
+            default -> key.getAlgorithm();
+        };
+        if (!Tls.verifies(algorithm, key, certificate)) {
             throw new IOException(files.key() + " is not the key of " + files.certificate());
         }
     }

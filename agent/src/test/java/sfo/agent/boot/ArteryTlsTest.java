@@ -10,7 +10,7 @@ import sfo.agent.tls.TestKeys;
 class ArteryTlsTest {
     @Test
     void theClusterPortRequiresAClientCertificateAndTls13() {
-        ArteryTls tls = new ArteryTls(Credentials.load(TestKeys.of("a"), "a").context());
+        ArteryTls tls = new ArteryTls(new Credentials(TestKeys.of("a"), "a").context());
 
         SSLEngine server = tls.createServerSSLEngine("127.0.0.1", 7800);
 

@@ -116,9 +116,9 @@ class CertCommandsTest {
                             ports.get(peer),
                             ports.get("join"),
                             issuer ? "authority-key = ca.key" : "")));
-            credentials = Credentials.load(settings.tls(), name);
+            credentials = new Credentials(settings.tls(), name);
             HelloClient client = new HelloClient(credentials.context());
-            server = HelloServer.start(HOST, settings.endpoint().helloPort(), credentials.context(), () -> {
+            server = new HelloServer(HOST, settings.endpoint().helloPort(), credentials.context(), () -> {
                 throw new AssertionError("no hello is expected");
             });
             open.addAll(List.of(client, server));
@@ -172,7 +172,7 @@ class CertCommandsTest {
             assertThat(credentials.authorityExpiry())
                     .isAfter(before.authority().getNotAfter().toInstant().plus(DAY));
             assertThat(now.own().getPublicKey()).isEqualTo(before.own().getPublicKey());
-            assertThat(Credentials.load(settings.tls(), settings.appliance()).certificates())
+            assertThat(new Credentials(settings.tls(), settings.appliance()).certificates())
                     .isEqualTo(now);
             assertThat(Certificates.read(home.resolve(settings.appliance() + ".crt.old")))
                     .isEqualTo(before.own());
@@ -285,7 +285,7 @@ class CertCommandsTest {
                 .contains("cannot write");
 
         assertThat(b.credentials.certificates()).isEqualTo(before);
-        assertThat(Credentials.load(b.settings.tls(), "b").certificates()).isEqualTo(before);
+        assertThat(new Credentials(b.settings.tls(), "b").certificates()).isEqualTo(before);
     }
 
     @Test

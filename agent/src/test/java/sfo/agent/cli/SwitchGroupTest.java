@@ -83,7 +83,7 @@ class SwitchGroupTest {
     private void serve(String name, List<PeerEndpoint<?>> endpoints) throws IOException {
         ServerSocket reserved = listen(name);
         reserved.close();
-        HelloServer server = HelloServer.start(HOST, reserved.getLocalPort(), tls(name), () -> {
+        HelloServer server = new HelloServer(HOST, reserved.getLocalPort(), tls(name), () -> {
             throw new AssertionError("no hello is expected");
         });
         open.add(server);

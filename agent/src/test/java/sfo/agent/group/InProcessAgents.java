@@ -32,6 +32,7 @@ import sfo.agent.repair.ReplicaRepairs;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.tiebreaker.Tiebreakers;
 import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
@@ -132,6 +133,25 @@ final class InProcessAgents implements AutoCloseable {
                         return CompletableFuture.completedFuture(
                                 agents.containsKey(other) ? Optional.ofNullable(claims.get(other)) : Optional.empty());
                     }
+
+                    @Override
+                    public Optional<PeerResponse> lastSeen(String appliance) {
+                        return Optional.empty();
+                    }
+
+                    @Override
+                    public boolean isSilent(String appliance) {
+                        return false;
+                    }
+
+                    @Override
+                    public void heardDirectly(String appliance) {}
+
+                    @Override
+                    public void heardByDetour(String appliance) {}
+
+                    @Override
+                    public void sayHello() {}
 
                     @Override
                     public void down(String gone) {}

@@ -55,7 +55,8 @@ class ReplicaComparerTest {
                         link,
                         ""),
                 (group, volume, first, count, call) -> part(here, first, count),
-                (appliance, group, volume, first, count) -> answer(first, count));
+                (appliance, group, volume, first, count) -> answer(first, count),
+                (_, _, _) -> Optional.empty());
     }
 
     private CompletionStage<List<Long>> answer(long first, int count) {
@@ -102,7 +103,8 @@ class ReplicaComparerTest {
                     CompletionStage<List<Long>> before = answer(first, count);
                     there.set(3, 77L);
                     return before;
-                });
+                },
+                (_, _, _) -> Optional.empty());
         assertThat(late.compare(GROUP, TANK, () -> {})).startsWith("identical on a and b");
         assertThat(asked).isGreaterThan(1);
     }
@@ -125,7 +127,8 @@ class ReplicaComparerTest {
                     link = "link-2";
                     asked.add(first);
                     return answer(first, count);
-                });
+                },
+                (_, _, _) -> Optional.empty());
         assertThatThrownBy(() -> broken.compare(GROUP, TANK, () -> {})).hasMessageContaining("was interrupted");
         assertThat(asked).containsExactly(0L);
     }
@@ -144,7 +147,8 @@ class ReplicaComparerTest {
                 "a",
                 (g, v, c) -> state(),
                 (g, v, first, count, c) -> part(here, first, count),
-                (a, g, v, first, count) -> CompletableFuture.failedFuture(new HostException("bad sector")));
+                (a, g, v, first, count) -> CompletableFuture.failedFuture(new HostException("bad sector")),
+                (_, _, _) -> Optional.empty());
         assertThatThrownBy(() -> refusing.compare(GROUP, TANK, () -> {}))
                 .hasMessageContaining("b cannot read its replica of volume tank: bad sector");
     }

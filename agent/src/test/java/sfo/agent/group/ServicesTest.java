@@ -26,6 +26,9 @@ import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns;
+import sfo.ops.api.ServiceRuns.Copied;
+import sfo.ops.api.ServiceRuns.Moved;
+import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.api.TakenAway;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -60,7 +63,8 @@ class ServicesTest {
                 throw new HostException("no mirror");
             },
             (group, volume, first, count, call) -> List.of(),
-            (appliance, group, volume, first, count) -> new CompletableFuture<>());
+            (appliance, group, volume, first, count) -> new CompletableFuture<>(),
+            (_, _, _) -> Optional.empty());
 
     private static final Settings.Peer PEER = new Settings.Peer("vault", "10.77.0.9", 1, 2, "10.78.0.9");
 

@@ -11,7 +11,6 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.agent.membership.ClusterPartitions.Verdict;
 import sfo.protocol.model.Claim;
 import sfo.protocol.peer.Hello;
 
@@ -40,25 +39,24 @@ class ClusterPartitionsTest {
     void membersOfOneClusterStay() {
         Hello a = hello("a", 1, OLD, 1, 2);
         Hello b = hello("b", 2, OLD, 1, 2);
-        assertThat(judgements(a, b)).containsExactly(Verdict.STAY, Verdict.STAY);
+        assertThat(whoYields(a, b)).containsExactly(false, false);
     }
 
     @Test
     void ignoresAPeerWithoutACluster() {
-        assertThat(judgements(looking("a", 1), hello("b", 2, OLD, 2))).containsExactly(Verdict.STAY, Verdict.STAY);
+        assertThat(whoYields(looking("a", 1), hello("b", 2, OLD, 2))).containsExactly(false, false);
     }
 
     @Test
     void youngerClusterYields() {
-        assertThat(judgements(hello("a", 1, YOUNG, 1), hello("b", 2, OLD, 2)))
-                .containsExactly(Verdict.YIELD, Verdict.STAY);
+        assertThat(whoYields(hello("a", 1, YOUNG, 1), hello("b", 2, OLD, 2))).containsExactly(true, false);
     }
 
     @Test
     void memberDownedWhileFrozenYields() {
         Hello frozen = hello("a", 1, OLD, 1, 2);
         Hello survivor = hello("b", 2, OLD, 2);
-        assertThat(judgements(frozen, survivor)).containsExactly(Verdict.YIELD, Verdict.STAY);
+        assertThat(whoYields(frozen, survivor)).containsExactly(true, false);
     }
 
     @Test
@@ -73,16 +71,18 @@ class ClusterPartitionsTest {
                 false,
                 List.of());
         Hello downed = hello("b", 2, OLD);
-        assertThat(ClusterPartitions.judge(survivor, downed)).isEqualTo(Verdict.STAY);
-        assertThat(ClusterPartitions.judge(survivor, hello("b", 2, OLD, 1, 2))).isEqualTo(Verdict.STAY);
-        assertThat(ClusterPartitions.judge(hello("b", 2, OLD, 1, 2), survivor)).isEqualTo(Verdict.YIELD);
+        assertThat(ClusterPartitions.mustYield(survivor, downed)).isFalse();
+        assertThat(ClusterPartitions.mustYield(survivor, hello("b", 2, OLD, 1, 2)))
+                .isFalse();
+        assertThat(ClusterPartitions.mustYield(hello("b", 2, OLD, 1, 2), survivor))
+                .isTrue();
     }
 
     @Test
     void higherClaimStaysAfterMutualDowning() {
         Hello a = claiming(hello("a", 1, OLD, 1), 4);
         Hello b = claiming(hello("b", 2, OLD, 2), 5);
-        assertThat(judgements(a, b)).containsExactly(Verdict.YIELD, Verdict.STAY);
+        assertThat(whoYields(a, b)).containsExactly(true, false);
     }
 
     @ParameterizedTest
@@ -92,9 +92,9 @@ class ClusterPartitionsTest {
         for (int i = 0; i < 2000; i++) {
             Hello a = claiming(some("a", 1, random), random.nextInt(3));
             Hello b = claiming(some("b", 2, random), random.nextInt(3));
-            List<Verdict> verdicts = judgements(a, b);
+            List<Boolean> verdicts = whoYields(a, b);
             boolean together = a.lists(2) && b.lists(1);
-            assertThat(verdicts.stream().filter(v -> v == Verdict.YIELD).count())
+            assertThat(verdicts.stream().filter(yields -> yields).count())
                     .as("seed %d: %s and %s", seed, a, b)
                     .isEqualTo(together ? 0 : 1);
         }
@@ -106,8 +106,8 @@ class ClusterPartitionsTest {
         return random.nextBoolean() ? hello(name, uid, cluster, uid, other) : hello(name, uid, cluster, uid);
     }
 
-    private static List<Verdict> judgements(Hello one, Hello other) {
-        return List.of(ClusterPartitions.judge(one, other), ClusterPartitions.judge(other, one));
+    private static List<Boolean> whoYields(Hello one, Hello other) {
+        return List.of(ClusterPartitions.mustYield(one, other), ClusterPartitions.mustYield(other, one));
     }
 
     private static Hello looking(String name, long uid) {

@@ -52,7 +52,7 @@ class HelloTest {
     @BeforeEach
     void start() throws IOException {
         port = Ports.reserve();
-        server = Optional.of(HelloServer.start("127.0.0.1", port, Tls.context(TestKeys.of("b")), () -> HELLO));
+        server = Optional.of(new HelloServer("127.0.0.1", port, Tls.context(TestKeys.of("b")), () -> HELLO));
     }
 
     @AfterEach
@@ -70,7 +70,7 @@ class HelloTest {
     @Test
     void extendsTheTimeoutForASlowPeer() throws Exception {
         stop();
-        server = Optional.of(HelloServer.start("127.0.0.1", port, Tls.context(TestKeys.of("b")), () -> {
+        server = Optional.of(new HelloServer("127.0.0.1", port, Tls.context(TestKeys.of("b")), () -> {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1_300));
             return HELLO;
         }));
