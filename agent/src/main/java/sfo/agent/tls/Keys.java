@@ -4,9 +4,6 @@ import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -47,6 +44,7 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import sfo.agent.startup.StartRefused;
 import sfo.config.load.Settings;
+import sfo.ops.exec.SecretFile;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 
@@ -383,12 +381,7 @@ public final class Keys {
         return first;
     }
 
-    /** Writes atomically. Only the owner can ever read the file. */
     private static void write(Path file, String type, byte[] content) throws IOException {
-        Path whole = file.resolveSibling(file.getFileName() + ".new");
-        Files.deleteIfExists(whole);
-        Files.createFile(whole, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        Files.writeString(whole, Pem.text(type, content), StandardOpenOption.WRITE);
-        Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+        SecretFile.write(file, Pem.text(type, content));
     }
 }
