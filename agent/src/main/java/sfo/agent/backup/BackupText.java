@@ -5,10 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import sfo.agent.rules.backup.BackupParts;
 import sfo.agent.rules.backup.BadBackup;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.ConfigBackup;
+import sfo.protocol.model.Sha256;
 
 /**
  * The file format of a config backup. It has five lines of JSON: header, signature, certificate, payload, and the
@@ -22,7 +22,7 @@ final class BackupText {
     static byte[] write(ConfigBackup backup) {
         String body = backup.header() + "\n" + Json.text(backup.signature()) + "\n" + Json.text(backup.certificate())
                 + "\n" + backup.payload() + "\n";
-        return (body + Json.text(BackupParts.sha256(body)) + "\n").getBytes(StandardCharsets.UTF_8);
+        return (body + Json.text(Sha256.of(body)) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
     /** @throws BadBackup if the file is truncated or corrupt */
@@ -39,7 +39,7 @@ final class BackupText {
         }
         int body = ends.get(LINES - 2) + 1;
         String found = new String(file, body, file.length - body, StandardCharsets.UTF_8);
-        String expected = Json.text(BackupParts.sha256(Arrays.copyOf(file, body))) + "\n";
+        String expected = Json.text(Sha256.of(Arrays.copyOf(file, body))) + "\n";
         if (!found.equals(expected)) {
             throw new BadBackup("the file's checksum is " + expected.strip() + "; its last line says " + found.strip());
         }

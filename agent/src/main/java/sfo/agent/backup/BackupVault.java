@@ -26,6 +26,7 @@ import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.BackupRef;
 import sfo.protocol.model.ConfigBackup;
 import sfo.protocol.model.Inventory;
+import sfo.protocol.model.Sha256;
 import sfo.protocol.peer.BackupMessage;
 
 /**
@@ -67,7 +68,7 @@ final class BackupVault {
     Optional<BackupHeader> make(Inventory inventory, boolean always, Optional<BackupRef> atPeers)
             throws IOException, BadBackup {
         String payload = Json.text(inventory);
-        String sha256 = BackupParts.sha256(payload);
+        String sha256 = Sha256.of(payload);
         if (!always && !BackupRules.worthMaking(sha256, index.of(self()), atPeers)) {
             return Optional.empty();
         }
@@ -131,7 +132,7 @@ final class BackupVault {
             return;
         }
         Map<String, String> texts = known(peer);
-        received.parts().values().forEach(t -> texts.put(BackupParts.sha256(t), t));
+        received.parts().values().forEach(t -> texts.put(Sha256.of(t), t));
         String payload = BackupParts.join(header.parts(), texts)
                 .orElseThrow(() -> new BadBackup("a part of the backup is missing or does not match its checksum"));
         keep(new ConfigBackup(received.header(), received.signature(), received.certificate(), payload));
@@ -272,7 +273,7 @@ final class BackupVault {
             try {
                 Loaded loaded = load(newest.get().ref());
                 BackupParts.split(loaded.backup().payload(), loaded.header().parts())
-                        .forEach(part -> texts.put(BackupParts.sha256(part), part));
+                        .forEach(part -> texts.put(Sha256.of(part), part));
             } catch (BadBackup e) {
                 // load() has set the damaged backup aside and reported it. Try the next older backup.
                 newest = index.newestGood(appliance);

@@ -1,6 +1,5 @@
 package sfo.agent.control;
 
-import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -112,11 +111,6 @@ public final class ControlPart implements Part {
     @Override
     public List<PeerEndpoint<?>> endpoints() {
         return endpoints;
-    }
-
-    @Override
-    public void start(ActorContext<?> context, AgentContext agent) {
-        // The control socket does not depend on the actor system.
     }
 
     @Override

@@ -24,6 +24,7 @@ import sfo.protocol.model.ConfigBackup;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.Sha256;
 import sfo.protocol.peer.BackupMessage;
 
 /** The config backups that an appliance stores for itself and its peers, on a disk that can corrupt or lose them. */
@@ -125,7 +126,7 @@ final class Backups {
             return;
         }
         String payload = Json.text(inventory.get());
-        String sha256 = BackupParts.sha256(payload);
+        String sha256 = Sha256.of(payload);
         if (!always && !BackupRules.worthMaking(sha256, kept(node.name), above)) {
             return;
         }
@@ -152,7 +153,7 @@ final class Backups {
 
     /** Stands in for the signature and certificate, which bind a header to its appliance. */
     private static String sign(String appliance, String header) {
-        return BackupParts.sha256("the key of " + appliance + "\n" + header);
+        return Sha256.of("the key of " + appliance + "\n" + header);
     }
 
     // --- exchange with peers
@@ -281,7 +282,7 @@ final class Backups {
             return;
         }
         Map<String, String> texts = known(peer.name);
-        received.parts().values().forEach(text -> texts.put(BackupParts.sha256(text), text));
+        received.parts().values().forEach(text -> texts.put(Sha256.of(text), text));
         String payload = BackupParts.join(header.parts(), texts)
                 .orElseThrow(() -> new BadBackup("a part of it is missing or is not what its checksum says"));
         keep(new ConfigBackup(received.header(), received.signature(), received.certificate(), payload));
@@ -324,7 +325,7 @@ final class Backups {
             load(newest.get().ref())
                     .ifPresent(l -> BackupParts.split(
                                     l.backup().payload(), l.header().parts())
-                            .forEach(part -> texts.put(BackupParts.sha256(part), part)));
+                            .forEach(part -> texts.put(Sha256.of(part), part)));
             newest = BackupRules.newestGood(kept(appliance));
         }
         return texts;

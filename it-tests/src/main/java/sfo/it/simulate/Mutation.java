@@ -67,6 +67,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.model.Sha256;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
@@ -409,7 +410,7 @@ enum Mutation {
                     header.sequence(),
                     header.made(),
                     header.schema(),
-                    BackupParts.sha256(payload),
+                    Sha256.of(payload),
                     BackupParts.utf8Length(payload),
                     header.parts());
             return super.content(suits, payload, Optional.empty());

@@ -10,6 +10,7 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.ConfigBackup;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Sha256;
 
 /** Lets the fuzzer reach the reader of config backups. */
 public final class BackupFuzzing {
@@ -21,7 +22,7 @@ public final class BackupFuzzing {
     public static void read(byte[] input) throws BadBackup {
         String body = new String(input, StandardCharsets.UTF_8);
         ConfigBackup backup =
-                BackupText.read((body + Json.text(BackupParts.sha256(body)) + "\n").getBytes(StandardCharsets.UTF_8));
+                BackupText.read((body + Json.text(Sha256.of(body)) + "\n").getBytes(StandardCharsets.UTF_8));
         Objects.requireNonNull(backup.signature());
         Objects.requireNonNull(backup.certificate());
         BackupHeader header = BackupRules.header(backup.header());
@@ -32,7 +33,7 @@ public final class BackupFuzzing {
                 header.sequence(),
                 header.made(),
                 header.schema(),
-                BackupParts.sha256(backup.payload()),
+                Sha256.of(backup.payload()),
                 BackupParts.utf8Length(backup.payload()),
                 header.parts());
         BackupRules.content(fitting, backup.payload(), Optional.empty())

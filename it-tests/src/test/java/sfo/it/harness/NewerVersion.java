@@ -30,9 +30,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import sfo.agent.rules.backup.BackupParts;
 import sfo.protocol.events.StoredEvent;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Sha256;
 
 /** Stores journal events and config backups as a future version would. */
 public final class NewerVersion {
@@ -138,7 +138,7 @@ public final class NewerVersion {
                 signed + "\n" + Json.text(signature(signed, key)) + "\n" + lines.get(2) + "\n" + lines.get(3) + "\n";
         Files.writeString(
                 folder.resolve(header.path("epoch").asLong() + "-" + sequence + ".json"),
-                body + Json.text(BackupParts.sha256(body)) + "\n");
+                body + Json.text(Sha256.of(body)) + "\n");
     }
 
     private static long sequence(Path file) {

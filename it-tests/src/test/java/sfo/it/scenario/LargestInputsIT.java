@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
-import sfo.agent.rules.backup.BackupParts;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.harness.Reply;
+import sfo.protocol.model.Sha256;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
@@ -90,7 +90,7 @@ class LargestInputsIT extends Scenario {
             for (String payload : List.of("x", "€")) {
                 String body = Files.readString(
                         file(bytes - 100, "{}\n\"\"\n\"\"\n" + payload, number -> "x".repeat(KIB), "\n"));
-                answers(member, BACKUP + file(0, body, number -> " ", '"' + BackupParts.sha256(body) + "\"\n"));
+                answers(member, BACKUP + file(0, body, number -> " ", '"' + Sha256.of(body) + "\"\n"));
             }
         }
         answers(a, "share set demo s --option comment=" + "x".repeat(60 * KIB));

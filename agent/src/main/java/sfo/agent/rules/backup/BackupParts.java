@@ -1,16 +1,14 @@
 package sfo.agent.rules.backup;
 
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import sfo.protocol.model.BackupHeader.Part;
+import sfo.protocol.model.Sha256;
 
 /**
  * Splits a payload at content-defined boundaries (a gear hash, as in FastCDC). An insertion moves only the boundaries
@@ -63,7 +61,7 @@ public final class BackupParts {
     }
 
     public static List<Part> describe(List<String> parts) {
-        return parts.stream().map(p -> new Part(sha256(p), utf8Length(p))).toList();
+        return parts.stream().map(p -> new Part(Sha256.of(p), utf8Length(p))).toList();
     }
 
     /** The positions of the parts whose checksums are not in {@code known}. A repeated part is listed once. */
@@ -89,18 +87,6 @@ public final class BackupParts {
             payload.append(text);
         }
         return Optional.of(payload.toString());
-    }
-
-    public static String sha256(String text) {
-        return sha256(text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    public static String sha256(byte[] bytes) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
     }
 
     public static int utf8Length(String text) {

@@ -24,6 +24,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Sha256;
 
 /** Decides which config backups are valid, which are retained, and which one a failover uses (I8). */
 public final class BackupRules {
@@ -123,7 +124,7 @@ public final class BackupRules {
         if (bytes != header.bytes()) {
             throw new BadBackup("payload of " + bytes + " bytes: the header says " + header.bytes());
         }
-        String sha256 = BackupParts.sha256(payload);
+        String sha256 = Sha256.of(payload);
         if (!sha256.equals(header.sha256())) {
             throw new BadBackup("checksum " + sha256 + ": the header says " + header.sha256());
         }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import sfo.protocol.model.Sha256;
 
 /**
  * Lists the differences between two JSON values, one per line: {@code groups[media].shares[films].readOnly: false ->
@@ -93,6 +94,6 @@ public final class JsonDiff {
         return text.length() <= SHOWN
                 ? text
                 : text.substring(0, SHOWN) + "... (" + text.length() + " characters, sha256 "
-                        + BackupParts.sha256(text).substring(0, 8) + ")";
+                        + Sha256.of(text).substring(0, 8) + ")";
     }
 }

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import sfo.protocol.model.BackupHeader.Part;
+import sfo.protocol.model.Sha256;
 
 /** Checks that only changed parts are transferred, and that the payload is reassembled intact. */
 @Timeout(60)
@@ -45,12 +46,12 @@ class BackupPartsTest {
         assertThat(cut).allSatisfy(p -> assertThat(BackupParts.utf8Length(p)).isBetween(1, MAX));
 
         Map<String, String> texts = new HashMap<>();
-        known.forEach(p -> texts.put(BackupParts.sha256(p), p));
+        known.forEach(p -> texts.put(Sha256.of(p), p));
         List<Integer> lacking = BackupParts.lacking(parts, Set.copyOf(texts.keySet()));
         assertThat(lacking).isNotEmpty();
         assertThat(lacking.stream().mapToInt(i -> parts.get(i).bytes()).sum()).isLessThanOrEqualTo(4 * MAX);
         assertThat(BackupParts.join(parts, texts)).isEqualTo(Optional.empty());
-        lacking.forEach(i -> texts.put(BackupParts.sha256(cut.get(i)), cut.get(i)));
+        lacking.forEach(i -> texts.put(Sha256.of(cut.get(i)), cut.get(i)));
         assertThat(BackupParts.join(parts, texts)).contains(after);
         assertThat(BackupParts.lacking(parts, parts.stream().map(Part::sha256).collect(Collectors.toSet())))
                 .isEmpty();
@@ -117,8 +118,7 @@ class BackupPartsTest {
 
     @Test
     void checksumsAreStandardSha256() {
-        assertThat(BackupParts.sha256("abc"))
-                .isEqualTo("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+        assertThat(Sha256.of("abc")).isEqualTo("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
         assertThat(BackupParts.describe(List.of("abc", "\u20ac")))
                 .extracting(Part::bytes)
                 .containsExactly(3, 3);

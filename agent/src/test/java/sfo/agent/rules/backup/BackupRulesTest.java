@@ -34,6 +34,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.Sha256;
 import sfo.protocol.model.Terms;
 
 /** Tests the rules for I8 on random backup histories. Each test's name shows its seed. */
@@ -404,7 +405,7 @@ class BackupRulesTest {
                 1,
                 NOON,
                 schema,
-                BackupParts.sha256(payload),
+                Sha256.of(payload),
                 BackupParts.utf8Length(payload),
                 BackupParts.describe(BackupParts.cut(payload)));
     }

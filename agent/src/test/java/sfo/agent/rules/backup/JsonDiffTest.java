@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Sha256;
 
 /** Checks that {@code sfo backup diff} shows exactly one line per difference. */
 class JsonDiffTest {
@@ -44,7 +45,7 @@ class JsonDiffTest {
         String shown = "\"" + more + "\"";
         assertThat(JsonDiff.lines(json("{'a':1}"), json("{'a':'" + more + "'}")))
                 .containsExactly("  a: 1 -> \"" + more + "... (81 characters, sha256 "
-                        + BackupParts.sha256(shown).substring(0, 8) + ")");
+                        + Sha256.of(shown).substring(0, 8) + ")");
     }
 
     private static JsonNode json(String text) throws Exception {
