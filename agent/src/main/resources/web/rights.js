@@ -44,16 +44,18 @@ function userFields(share) {
   const ifChanged = share && ['users', 'write', 'read', 'access'];
   return [
     {
-      name: 'users', label: 'Who can use it', required: true, when: smb, ifChanged: true,
+      name: 'users', label: 'Who can use it', required: true, when: values => smb(values) && !share?.options.homes, ifChanged: true,
       initial: !share ? '' : share.guest ? 'guest' : named ? 'named' : 'all',
       choices: {
         ...(!share && { '': 'Choose…' }),
         named: 'Named users and groups',
         all: validUsers ? `Its "valid users": ${validUsers}` : 'Every user with a password',
         guest: 'Anyone, without a password',
+        ...(!share && { homes: 'Each user, in a private home folder' }),
       },
       sends: (value, { access }) => ({
         guest: value === 'guest' ? 'guest' : 'no-guest',
+        ...(value === 'homes' && { homes: value }),
         ...(value !== 'named' && (share ? named : value === 'all') && (value === 'all' && access === 'read-only' ? { write: '', read: '*' } : { write: '*', read: '' })),
       }),
     },
@@ -62,6 +64,10 @@ function userFields(share) {
     {
       name: 'access', label: 'Access', choices: { 'read-write': 'Read and write', 'read-only': 'Read only' },
       initial: share?.readOnly ? 'read-only' : 'read-write', when: values => !naming(values), ifChanged,
+    },
+    {
+      name: 'recycle', label: 'Days to keep deleted files', initial: share?.options.recycle ?? '0', required: true, when: smb, ifChanged: true,
+      hint: 'Each user gets a private recycle bin. With 0, deleted files are not kept.', attributes: { inputmode: 'numeric' },
     },
   ];
 }

@@ -22,6 +22,8 @@ enum Field {
     START("start"),
     ACCESS("access"),
     GUEST("guest"),
+    HOMES("homes"),
+    RECYCLE("(?<=--)recycle"),
     READ("rights|user or group|read"),
     WRITE("rights|user or group|write"),
     GROUPS("Unix group"),
@@ -57,12 +59,13 @@ enum Field {
             case READ, WRITE -> List.of("--" + key() + "=" + Rights.value(List.of(value)));
             case GROUPS -> repeated("group", value);
             case REMOVE_GROUPS -> repeated("remove-group", value);
+            case HOMES -> flag(value, "homes");
             case AUDIENCE -> flag(value, "everyone");
             case CLIENTS -> repeated("client", value);
             case INITIATORS -> repeated("initiator", value);
             case PATH, TO -> List.of("--" + key() + "=" + belowTheRoot(value));
             case SCHEDULE -> List.of("--at=" + value);
-            case VOLUME, START, SIZE, LUN, KEEP, KEEP_DAYS -> List.of("--" + key() + "=" + value);
+            case VOLUME, START, SIZE, LUN, KEEP, KEEP_DAYS, RECYCLE -> List.of("--" + key() + "=" + value);
         };
     }
 

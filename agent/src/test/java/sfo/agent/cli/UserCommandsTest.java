@@ -35,13 +35,29 @@ class UserCommandsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"two wörds ", "two wörds \n", "two wörds \r\n", "\uFEFFtwo wörds \r\n\r\n"})
+    @ValueSource(strings = {" two wörds", " two wörds\n", " two wörds\r\n", "\uFEFF two wörds\r\n\r\n"})
     void aPasswordFileIsReadHoweverItWasSaved(String text) throws IOException {
         Path file = Files.writeString(directory.resolve("password"), text);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         assertThat(FakeConsole.script().types(agent, "user passwd g1 alice --json --password " + file))
                 .isZero();
-        assertThat(agent.asked).containsExactly("alice has password <two wörds >");
+        assertThat(agent.asked).containsExactly("alice has password < two wörds>");
+    }
+
+    @Test
+    void theSpaceThatEchoAddsOnWindowsIsNamed() throws IOException {
+        Path file = Files.writeString(directory.resolve("password"), "Example-1x \r\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        FakeConsole console = FakeConsole.script();
+
+        assertThat(console.types(agent, "user passwd g1 alice --password " + file))
+                .isEqualTo(2);
+        assertThat(console.err.toString()).contains("ends with a space").doesNotContain("Example-1x");
+        assertThat(agent.asked).isEmpty();
+
+        assertThat(FakeConsole.person("kept ", "kept ").types(agent, "user passwd g1 alice"))
+                .isZero();
+        assertThat(agent.asked).containsExactly("alice has password <kept >");
     }
 
     @Test

@@ -373,6 +373,8 @@ class ActionsTest {
             path       | share-create     | name=x;protocol=smb;path=a/../..
             path       | share-create     | name=x;protocol=smb;path=./.sfo/smb
             volume     | share-create     | name=x;protocol=smb;volume=other
+            recycle    | share-create     | name=x;protocol=smb;recycle=a month
+            homes      | share-create     | name=x;protocol=smb;homes=guest
             clients    | share-create     | name=x;protocol=smb;clients=10.0.0.300
             clients    | share-create     | name=x;protocol=smb;clients=10.0.0.0/33
             clients    | share-create     | name=x;protocol=nfs;clients=*(no_root_squash)

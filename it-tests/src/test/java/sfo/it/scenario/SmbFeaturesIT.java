@@ -114,7 +114,7 @@ class SmbFeaturesIT extends Scenario {
         assertThat(awaitVersions(clients, TEAM, OWNER)).containsExactly(version);
 
         asOwner(TEAM, "put /run/first " + scratch + "; del " + scratch);
-        assertThat(read(TEAM, OWNER, ".recycle/" + scratch)).contains("first draft");
+        assertThat(read(TEAM, OWNER, ".recycle/daemon/" + scratch)).contains("first draft");
         assertThat(read("daemon", OWNER, "mine")).contains("first draft");
         assertThat(read("daemon", OTHER, "mine")).contains(DENIED);
         assertThat(read("Büro 資料", OWNER, "report")).contains("second draft");

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import sfo.ops.api.HostException;
 import sfo.ops.path.Held;
+import sfo.ops.share.smb.UserFolders;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -56,6 +57,9 @@ final class DirectoryRights {
     }
 
     private final Permissions.Directory wanted;
+    /** The name of the folder of the recycle bins, which stay private. */
+    private final String bins;
+
     private final int uid;
     private final int gid;
     private int formerGid;
@@ -64,6 +68,7 @@ final class DirectoryRights {
 
     DirectoryRights(Permissions.Directory wanted, int uid, int gid) {
         this.wanted = wanted;
+        this.bins = UserFolders.binsOf(wanted.share());
         this.uid = uid;
         this.gid = gid;
     }
@@ -109,8 +114,8 @@ final class DirectoryRights {
     private void adoptEntries(Path held, Path shown, boolean isVolumeRoot, int depth) throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(held)) {
             for (Path entry : entries) {
-                if (isVolumeRoot
-                        && Share.VOLUMES_OWN.contains(entry.getFileName().toString())) {
+                String name = entry.getFileName().toString();
+                if ((isVolumeRoot && Share.VOLUMES_OWN.contains(name)) || name.equals(bins)) {
                     continue;
                 }
                 try {

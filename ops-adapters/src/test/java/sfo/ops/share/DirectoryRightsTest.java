@@ -122,4 +122,16 @@ class DirectoryRightsTest {
         assertThat(permissions("luns")).isEqualTo("0 700");
         assertThat(permissions("folder/luns")).isEqualTo("1800 2775");
     }
+
+    @Test
+    void theRecycleBinsStayPrivateWithoutAWarning() throws Exception {
+        create("s/", FORMER, 02775);
+        create("s/.recycle/", 0, 0755);
+        create("s/.recycle/ann/", OTHERS, 0700);
+
+        assertThat(apply("s")).isEmpty();
+
+        assertThat(permissions("s/.recycle")).isEqualTo("0 755");
+        assertThat(permissions("s/.recycle/ann")).isEqualTo("1900 700");
+    }
 }

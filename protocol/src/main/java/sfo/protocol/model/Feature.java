@@ -15,7 +15,9 @@ public enum Feature {
     /** The agent applies {@link Rights} and an {@link Audience}, and stores {@link IscsiTarget#everyone}. */
     STATED_ACCESS,
     /** On request, the agent's survey tests its access to the destinations of auto-services. */
-    DESTINATION_CHECKS;
+    DESTINATION_CHECKS,
+    /** The agent applies the options of {@link OfficeShares}. */
+    OFFICE_SHARES;
 
     /** The oldest release that can be a peer. */
     public static final String PREVIOUS_RELEASE = "0.4.0";

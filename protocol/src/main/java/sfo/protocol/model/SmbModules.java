@@ -22,7 +22,9 @@ public final class SmbModules {
     private SmbModules() {}
 
     public static boolean neededBy(GroupDefinition group) {
-        return group.shares().stream().anyMatch(share -> share.options().containsKey(MODULES));
+        return group.shares().stream()
+                .anyMatch(share -> share.options().containsKey(MODULES)
+                        || OfficeShares.recycleDays(share).isPresent());
     }
 
     public static boolean hasWindowsAcls(Share share) {

@@ -22,6 +22,7 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
@@ -133,6 +134,7 @@ public final class GroupExport {
         }
         options.remove(ContinuousShares.OPTION);
         options.remove(Durability.OPTION);
+        options.keySet().removeAll(OfficeShares.OPTIONS);
         options.keySet().removeAll(List.of(Rights.WRITE, Rights.READ));
         boolean everyone = options.remove(Audience.OPTION, Audience.EVERYONE);
         return new Entry()
@@ -145,6 +147,8 @@ public final class GroupExport {
                 .put("read-only", share.readOnly())
                 .put("guest", share.guest())
                 .put("continuous", ContinuousShares.isOne(share))
+                .put("homes", OfficeShares.hasHomes(share))
+                .put("recycle", OfficeShares.recycleDays(share).orElse(""))
                 .put("durability", share.options().getOrDefault(Durability.OPTION, ""))
                 .put("clients", inline ? rules : share.clients())
                 .put("everyone", everyone)

@@ -22,6 +22,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
@@ -51,8 +52,10 @@ record SharePlanner(ApplyPlan plan) {
                 continue;
             }
             Optional<Share> existing = Optional.ofNullable(unlisted.remove(key));
-            Supplier<Share> completed =
-                    () -> completed(before, existing, sharesData ? asked.withPath(asked.shownPath()) : asked);
+            Supplier<Share> completed = () -> completed(
+                    before,
+                    existing,
+                    sharesData && !OfficeShares.hasHomes(asked) ? asked.withPath(asked.shownPath()) : asked);
             entry.getKey().check(() -> {
                 Share wanted = completed.get();
                 if (differs(existing, wanted)) {
@@ -127,6 +130,12 @@ record SharePlanner(ApplyPlan plan) {
         if (Values.flag(object, "continuous").orElse(false)) {
             options.put(ContinuousShares.OPTION, "yes");
         }
+        if (Values.flag(object, "homes").orElse(false)) {
+            options.put(OfficeShares.HOMES, "yes");
+        }
+        object.value("recycle", OfficeShares::recycleOption)
+                .filter(days -> !days.isEmpty())
+                .ifPresent(days -> options.put(OfficeShares.RECYCLE, days));
         object.value("durability", Values.word("strict", "client", Durability.INHERITED))
                 .filter(value -> !value.equals(Durability.INHERITED))
                 .ifPresent(value -> options.put(Durability.OPTION, value));

@@ -10,6 +10,7 @@ import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
@@ -19,6 +20,7 @@ public final class ShareAccess {
     private static final List<String> SHOWN = List.of(
             Rights.WRITE,
             Rights.READ,
+            OfficeShares.RECYCLE,
             "valid users",
             "invalid users",
             "admin users",

@@ -38,7 +38,7 @@ final class PasswordSource {
             return prompt(session, user);
         }
         if (file.equals("-")) {
-            return valid(session.console.askSecret("").orElse(""));
+            return unpadded(session.console.askSecret("").orElse(""));
         }
         Path path = session.console.file(file);
         if (!Files.exists(path)) {
@@ -47,7 +47,7 @@ final class PasswordSource {
                     "--password: expected the name of an existing file that contains the password, or -");
         }
         try {
-            return valid(SecretFile.lines(path).stream().findFirst().orElse(""));
+            return unpadded(SecretFile.lines(path).stream().findFirst().orElse(""));
         } catch (HostException e) {
             throw new Session.Usage("--password: " + e.getMessage());
         }
@@ -64,6 +64,17 @@ final class PasswordSource {
             throw new Session.Usage("the passwords do not match. No changes were made.");
         }
         return first;
+    }
+
+    /** On Windows, {@code echo PASSWORD > FILE} adds a space, and nobody could then log on with that password. */
+    private static String unpadded(String line) {
+        String password = valid(line);
+        if (password.endsWith(" ")) {
+            throw Invalid.option(
+                    "--password",
+                    "the password ends with a space; remove the space. To keep it, leave out --password and type the password. No changes were made.");
+        }
+        return password;
     }
 
     /** Removes a byte order mark and a carriage return. Spaces are part of the password. */

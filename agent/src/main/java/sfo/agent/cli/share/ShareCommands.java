@@ -30,6 +30,7 @@ import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
@@ -51,6 +52,8 @@ public final class ShareCommands extends CommandGroup {
             "Keep SMB clients' open files and locks through a move or a failover. Opening a file becomes much slower."
                     + " Needs Samba 4.25 on every member. The group's first and last such share restart its SMB server.";
 
+    private static final String RECYCLE =
+            "Keep the files that SMB clients delete for this many days, in a private folder for each user below .recycle. 0 keeps no more files.";
     private static final String DURABILITY =
             "Choose which changes survive a power cut: all (strict), or only what the client flushed (client), which is faster."
                     + " A new share follows its group's setting (group).";
@@ -130,6 +133,7 @@ public final class ShareCommands extends CommandGroup {
                 "",
                 "Examples:",
                 "  sfo share create g1 sales --smb --write @sales --read auditor",
+                "  sfo share create g1 homes --smb --homes --recycle 30",
                 "  sfo share create g1 build --nfs --volume tank --client 10.77.0.0/24 --read-only",
                 "  sfo share create g1 vm --nfs --mount-path /srv/vm --client \"10.0.0.5(rw,no_root_squash)\""
             })
@@ -175,6 +179,15 @@ public final class ShareCommands extends CommandGroup {
         String durability = Durability.INHERITED;
 
         @Option(
+                names = "--homes",
+                description =
+                        "Give each SMB user a private folder in the directory, at the first connection. A share named homes appears under each user's name.")
+        boolean homes;
+
+        @Option(names = "--recycle", paramLabel = "DAYS", description = RECYCLE)
+        String recycle = "0";
+
+        @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
                 description =
@@ -208,6 +221,8 @@ public final class ShareCommands extends CommandGroup {
             Map<String, String> derived = export.paths(protocol, name);
             List<String> allowed = clients(protocol, clients, readOnly, derived);
             derived.putAll(access.options(readOnly, !clients.isEmpty()));
+            derived.put(OfficeShares.HOMES, homes ? "yes" : "");
+            derived.put(OfficeShares.RECYCLE, OfficeShares.recycleOption(recycle));
             derived.values().removeIf(String::isEmpty);
             options.putAll(derived);
             if (!durability.equals(Durability.INHERITED)) {
@@ -298,6 +313,10 @@ public final class ShareCommands extends CommandGroup {
         @Nullable
         String durability;
 
+        @Option(names = "--recycle", paramLabel = "DAYS", description = RECYCLE)
+        @Nullable
+        String recycle;
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -335,13 +354,16 @@ public final class ShareCommands extends CommandGroup {
             if (durability != null) {
                 options.put(Durability.OPTION, durability.equals(Durability.INHERITED) ? "" : durability);
             }
+            if (recycle != null) {
+                options.put(OfficeShares.RECYCLE, OfficeShares.recycleOption(recycle));
+            }
             if (continuous != null) {
                 options.put(ContinuousShares.OPTION, continuous ? "yes" : "");
             }
             if (!readOnly && !readWrite && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
                 throw new Session.Usage(
                         "nothing to change: expected --write, --read, --read-only, --read-write, --guest, --no-guest,"
-                                + " --continuous, --no-continuous, --durability, --client, --everyone, --mount-path or --option");
+                                + " --continuous, --no-continuous, --durability, --recycle, --client, --everyone, --mount-path or --option");
             }
             List<Share> named = named(known(group), name);
             Share.Protocol protocol = protocol(named);

@@ -11,10 +11,12 @@ import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.NfsClient;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.ShellWord;
 import sfo.protocol.model.SmbModules;
+import sfo.protocol.model.SmbVariables;
 
 /**
  * Completes what the administrator asked for with safe defaults. They are stored in the share, so a share from an
@@ -29,7 +31,7 @@ public final class ShareDefaults {
      * @throws Invalid if the share lacks something that has no safe default
      */
     public static Share forNew(GroupDefinition group, Share asked, Function<Share, DirectoryContents> contents) {
-        Share share = asked.path().isEmpty() ? asked.withPath(asked.name()) : asked;
+        Share share = withHomes(asked.path().isEmpty() ? asked.withPath(asked.name()) : asked);
         requireOutsideRecords(share);
         DirectoryContents found = contents.apply(share);
         List<Share> beside = group.shares().stream()
@@ -43,7 +45,7 @@ public final class ShareDefaults {
                     "name",
                     share.name(),
                     "the name of a new directory, but " + share.volume() + "/" + share.directory()
-                            + " is in use; to share its files, add --path " + ShellWord.of(share.path()));
+                            + " is in use; to share its files, add --path " + ShellWord.of(share.directory()));
         }
         Map<String, String> options = new TreeMap<>(share.options());
         boolean unused = found == DirectoryContents.MISSING
@@ -53,6 +55,23 @@ public final class ShareDefaults {
             options.put(Rights.WRITE, Rights.ALL);
         }
         return withAudience(group, share.withOptions(options), Optional.empty());
+    }
+
+    /** Samba's share named homes appears under each user's name. Only that user may connect to it. */
+    private static Share withHomes(Share share) {
+        if (!OfficeShares.hasHomes(share) || share.protocol() != Share.Protocol.SMB) {
+            return share;
+        }
+        Map<String, String> options = new TreeMap<>(share.options());
+        if (share.name().equalsIgnoreCase("homes")) {
+            options.putIfAbsent(Rights.VALID_USERS, "%S %D%w%S");
+            options.putIfAbsent("browseable", "no");
+        }
+        return share.withOptions(options)
+                .withPath(
+                        SmbVariables.in(share.path()).isEmpty()
+                                ? share.path() + "/" + OfficeShares.ACCOUNT
+                                : share.path());
     }
 
     public static void requireOutsideRecords(Share share) {
@@ -75,7 +94,7 @@ public final class ShareDefaults {
      * @throws Invalid if the change removes something that has no safe default
      */
     public static Share forChanged(GroupDefinition group, Share former, Share asked) {
-        Share share = asked.path().isEmpty() ? asked.withPath(former.path()) : asked;
+        Share share = withHomes(asked.path().isEmpty() ? asked.withPath(former.path()) : asked);
         Rights had = Rights.of(former);
         if (had.exist() && !Rights.of(share).exist()) {
             if (!had.isUnrestricted()) {

@@ -28,6 +28,7 @@ import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.NfsExports;
 import sfo.protocol.model.Nic;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
@@ -496,6 +497,7 @@ public final class DefinitionRules {
         for (Share share : group.shares()) {
             Durability.setOn(share);
             Rights.check(share);
+            OfficeShares.check(share);
             Audience.check(share);
         }
         return ShareLimits.sendable(NfsExports.checked(ContinuousRules.checked(group)));

@@ -18,6 +18,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Missing;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
@@ -184,6 +185,10 @@ public final class Prerequisites {
         return toVote(group, survey)
                 .or(() -> stated && !survey.supports(Feature.STATED_ACCESS)
                         ? Optional.of(olderRelease(survey, "the rights and the default audience of a share", weight))
+                        : Optional.empty())
+                .or(() -> group.shares().stream().anyMatch(OfficeShares::usesAny)
+                                && !survey.supports(Feature.OFFICE_SHARES)
+                        ? Optional.of(olderRelease(survey, "--homes and --recycle", weight))
                         : Optional.empty())
                 .map(reason -> reason.withWeight(weight));
     }

@@ -43,6 +43,7 @@ class ApplyPlanTest {
             volumes = [ { name = tank, size = 1.5G, fs = btrfs } ]
             users = [ { name = alice, uid = 70001 } ]
             shares = [
+              { name = homes, protocol = smb, homes = true, recycle = 30 }
               { name = "Größe 1", protocol = smb, path = "a b", continuous = true, options { comment = "${x} \\"#\\"", "create mask" = 0660 } }
               { name = vm, protocol = nfs, path = vm, durability = client, clients = [ "10.0.0.5(rw,no_root_squash)", "10.0.0.0/24(ro)" ] }
             ]

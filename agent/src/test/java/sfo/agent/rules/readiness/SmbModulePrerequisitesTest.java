@@ -34,6 +34,7 @@ class SmbModulePrerequisitesTest {
     @CsvSource({
         "EXT4, comment, x, ''",
         "EXT4, vfs objects, recycle, BLOCKS",
+        "EXT4, recycle, 30, BLOCKS",
         "BTRFS, comment, x, WARNS",
         "ZFS, comment, x, WARNS",
         "BTRFS, previous versions, no, ''"
@@ -63,5 +64,26 @@ class SmbModulePrerequisitesTest {
                         weight.isEmpty()
                                 ? List.of()
                                 : List.of(weight + " on b, run: apt-get install samba-vfs-modules"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"homes, yes", "recycle, 30"})
+    void thePreviousReleaseCannotServeTheOfficeOptions(String key, String value) {
+        GroupDefinition group = Sample.group()
+                .withShares(List.of(new Share(
+                        "docs",
+                        Share.Protocol.SMB,
+                        "tank",
+                        "docs/%u",
+                        false,
+                        false,
+                        List.of(),
+                        1,
+                        Map.of(key, value))));
+        var previous = new SurveyView("b", List.of(), List.of(), false, List.of("a"), List.of(), Feature.BASELINE);
+
+        assertThat(Prerequisites.toChange(Sample.group(), group, List.of(previous)))
+                .singleElement()
+                .satisfies(reason -> assertThat(reason.text()).contains("older release", "--homes and --recycle"));
     }
 }

@@ -48,7 +48,8 @@ public final class SmbConf {
     private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
 
     private static final Pattern CONNECTION_SETTING =
-            Pattern.compile("(?m)^ +(server min protocol|map to guest|restrict anonymous|include) = .*\n");
+            Pattern.compile("(?m)^ +(server min protocol|map to guest|restrict anonymous|include|"
+                    + UserFolders.REPAIRED_BIN + ") = .*\n");
 
     private SmbConf() {}
 
@@ -144,7 +145,9 @@ public final class SmbConf {
                 .map(share -> PersistentHandles.asServed(share, persistent))
                 .toList();
         for (Share share : sorted) {
-            share(out, share, path(share, server.mounts()));
+            String path = path(share, server.mounts());
+            share(out, UserFolders.asServed(share), path);
+            out.append(UserFolders.render(share, path, folder));
             if (settings.unmodified()
                     ? Durability.of(share, settings) == Durability.CLIENT
                     : settings.relaxed() && Durability.setOn(share).isPresent()) {
@@ -156,7 +159,8 @@ public final class SmbConf {
             }
             if (previousVersions) {
                 out.append(PreviousVersions.render(
-                        share, Objects.requireNonNull(server.mounts().get(share.volume()))));
+                        UserFolders.asServed(share),
+                        Objects.requireNonNull(server.mounts().get(share.volume()))));
             }
         }
         // This comes last, because the file overrides parameters of the shares above.
@@ -181,7 +185,7 @@ public final class SmbConf {
                     "share " + share.name()
                             + ": guests have no directory of their own; remove --guest, or use another name and a path without variables");
         }
-        SmbOptions.check(share);
+        SmbOptions.check(UserFolders.asServed(share));
     }
 
     /** The options of shares that Samba reads from [global] only. */

@@ -206,6 +206,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         }
         exec.need(call, inView(server, pinModules(server, config)), "");
         GuardedShares.update(server, config, resource.mounts().values());
+        installUserFolders(server, config);
         Path conf = server.file(CONF);
         RunFiles.write(conf, ConfChange.withResets(config, RunFiles.read(conf)));
         exec.tell(call, "smbcontrol", "-s", conf.toString(), "all", "reload-config");
@@ -263,6 +264,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         String config = wanted.text();
         servers.stop(server, GRACE, call);
         SmbConf.write(server, config);
+        installUserFolders(server, config);
         wanted.installOptions(server);
         List<Preload> libraries = new ArrayList<>(
                 List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES, Preload.WHOLE_LISTINGS, Preload.GUARD_SHARES));
@@ -309,6 +311,12 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         command.addAll(InstalledModules.directories(DomainMember.isOne(config)));
         command.add("--");
         return command;
+    }
+
+    private void installUserFolders(Server server, String config) throws HostException {
+        if (config.contains(UserFolders.SCRIPT)) {
+            servers.script(UserFolders.SCRIPT, server);
+        }
     }
 
     /** Wraps a command to run in the mount namespace of the running server. */
