@@ -5,11 +5,13 @@ import { resource } from './api.js';
 import { h } from './dom.js';
 import { fieldView } from './fields.js';
 import { pagedList, table } from './list.js';
+import { actionsColumn, fileButtons } from './storage.js';
 import { empty, loaded, muted } from './widgets.js';
 
 /** @typedef {{ protocol: string, address: string, user: string, resources: string[] }} Client */
+/** @typedef {{ path: string, user: string, address: string, writes: boolean, locked: boolean }} OpenFile */
 
-const chosen = { group: '' };
+const chosen = { group: '', show: 'clients' };
 /** @type {Record<string, (client: Client) => unknown>} */
 const COLUMNS = {
   Address: client => (client.address ? h('strong', {}, client.address) : muted('Not reported')),
@@ -18,22 +20,52 @@ const COLUMNS = {
   'Share or target': client => client.resources.join(', ') || muted('Not reported'),
 };
 
+/** @param {Client[]} rows */
+const clientList = rows => pagedList({
+  noun: 'clients',
+  rows,
+  text: (/** @type {Client} */ client) => Object.values(client).join(' '),
+  none: empty('No client is connected.'),
+  render: table(COLUMNS, (/** @type {Client} */ client) => rows.indexOf(client)),
+});
+
+/**
+ * @param {OpenFile[]} rows
+ * @param {string} group
+ * @param {import('./reports.js').Cluster} cluster
+ */
+function fileList(rows, group, cluster) {
+  /** @type {Record<string, (file: OpenFile) => unknown>} */
+  const columns = {
+    File: file => h('code', {}, file.path),
+    User: file => file.user || muted('Not reported'),
+    Address: file => file.address || muted('Not reported'),
+    Access: file => `${file.writes ? 'Write' : 'Read'}${file.locked ? ', locked' : ''}`,
+    ...actionsColumn((/** @type {OpenFile} */ file) => fileButtons({ group, name: file.path }, cluster), cluster),
+  };
+  return pagedList({
+    noun: 'files',
+    rows,
+    text: (/** @type {OpenFile} */ file) => [file.path, file.user, file.address].join(' '),
+    none: empty('No SMB client has a file open.'),
+    render: table(columns, (/** @type {OpenFile} */ file) => JSON.stringify(file)),
+  });
+}
+
 /** @param {import('./reports.js').Cluster} cluster */
-export function clientsPage({ groups, isDown }) {
+export function clientsPage(cluster) {
+  const { groups, isDown } = cluster;
   if (groups.length === 0) return empty('No groups exist.');
   const { name, active } = groups.find(group => group.name === chosen.group) ?? groups[0];
   chosen.group = name;
   const choices = Object.fromEntries(groups.map(group => [group.name, group.name]));
+  const render = chosen.show === 'clients' ? clientList : (/** @type {OpenFile[]} */ rows) => fileList(rows, name, cluster);
   return [
-    groups.length > 1 && h('div.choices', {}, fieldView({ name: 'group', label: 'Group', choices }, chosen)),
+    h('div.choices', {},
+      groups.length > 1 && fieldView({ name: 'group', label: 'Group', choices }, chosen),
+      fieldView({ name: 'show', label: 'Show', choices: { clients: 'Clients', 'open-files': 'Open SMB files' } }, chosen)),
     h('section.card', {}, active === null || isDown(active)
       ? empty(`The clients of ${name} are unknown, because its active appliance is not responding.`)
-      : loaded(resource(`clients/${name}`, 5000, active), (/** @type {Client[]} */ rows) => pagedList({
-        noun: 'clients',
-        rows,
-        text: (/** @type {Client} */ client) => Object.values(client).join(' '),
-        none: empty('No client is connected.'),
-        render: table(COLUMNS, (/** @type {Client} */ client) => rows.indexOf(client)),
-      }))),
+      : loaded(resource(`${chosen.show}/${name}`, 5000, active), render)),
   ];
 }

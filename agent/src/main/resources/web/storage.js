@@ -112,6 +112,9 @@ export const shareButtons = (share, cluster) => buttons(cluster, share, `${share
   ['Remove', 'share-destroy'],
 ]);
 
+/** @type {(file: Item, cluster: Cluster) => unknown} */
+export const fileButtons = (file, cluster) => buttons(cluster, file, file.name, {}, [['Close', 'share-close']]);
+
 /**
  * Sends the difference to the user's groups, which leaves another administrator's change alone.
  * @param {User} user

@@ -34,6 +34,7 @@ final class ForwardingRoute {
             "group replace",
             "share create",
             "share set",
+            "share close",
             "share reopen",
             "share end-grace",
             "share destroy",

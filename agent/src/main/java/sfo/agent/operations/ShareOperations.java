@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
@@ -48,6 +49,12 @@ public interface ShareOperations {
 
     /** Answers with a list of {@link sfo.protocol.control.ConnectedClient}. Runs on the active appliance. */
     CompletionStage<Answer> clients(String group);
+
+    /** The body lists each {@link OpenFile} of the SMB clients. */
+    CompletionStage<Answer> openFiles(String group);
+
+    /** Disconnects the SMB clients that have this {@link OpenFile#path} open. */
+    CompletionStage<Answer> closeFile(String group, String path, Operator by);
 
     /** How many {@link #clients} the active appliance lists. Empty if it does not answer within a few seconds. */
     CompletionStage<Optional<Integer>> countClients(String group);

@@ -43,6 +43,7 @@ record StorageAction(String command, List<Field> fields) {
                             Field.AUDIENCE,
                             Field.CLIENTS),
                     of("share destroy", Field.PROTOCOL),
+                    of("share close"),
                     of("user add", Field.PASSWORD, Field.GROUPS),
                     of("user set", Field.GROUPS, Field.REMOVE_GROUPS),
                     of("user passwd", Field.PASSWORD),

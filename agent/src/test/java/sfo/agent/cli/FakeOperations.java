@@ -42,6 +42,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExistingData;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.OpenFile;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
@@ -648,6 +649,21 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> clients(String group) {
         return CompletableFuture.completedFuture(Answer.done("", List.of()));
+    }
+
+    @Override
+    public CompletionStage<Answer> openFiles(String group) {
+        return CompletableFuture.completedFuture(Answer.done(
+                "",
+                List.of(
+                        new OpenFile("tank/docs/offer.docx", "alice", "10.77.0.21", true, true),
+                        new OpenFile("tank/docs/\u009b2J", "alice", "10.77.0.21", false, false),
+                        new OpenFile("tank/docs/other", "bob", "10.77.0.22", false, false))));
+    }
+
+    @Override
+    public CompletionStage<Answer> closeFile(String group, String path, Requests.Operator by) {
+        return act("close " + path, by);
     }
 
     @Override

@@ -58,4 +58,24 @@ class OfficeOptionsTest {
         assertThat(console.err.toString()).contains(message);
         assertThat(agent.asked).isEmpty();
     }
+
+    @Test
+    void openFilesAreListedWithoutControlCharacters() {
+        assertThat(console.types(agent, "clients g1 --files")).isZero();
+        assertThat(console.out.toString())
+                .containsPattern("alice +10.77.0.21 +write,locked +tank/docs/offer.docx")
+                .contains("tank/docs/?2J");
+    }
+
+    @Test
+    void closingSaysWhoLosesWhat() {
+        assertThat(console.types(agent, "share close g1 tank/docs/offer.docx --dry-run"))
+                .isZero();
+        assertThat(console.types(agent, "share close g1 tank/docs/none -y")).isZero();
+
+        assertThat(console.out.toString())
+                .contains("alice at 10.77.0.21", "up to 1 other open file", "SMB client has tank/docs/none open")
+                .doesNotContain("bob");
+        assertThat(agent.asked).isEmpty();
+    }
 }

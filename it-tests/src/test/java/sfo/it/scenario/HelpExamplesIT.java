@@ -109,7 +109,7 @@ class HelpExamplesIT extends Scenario {
         standIns.put("*.exports", "more.exports");
         a.sfo.must("share create g1 docs --nfs --client 10.77.0.0/24");
         run(a, "share create", "share import", "share list", "share show", "share set");
-        run(a, "share reopen", "share end-grace", "clients");
+        run(a, "share close", "share reopen", "share end-grace", "clients");
     }
 
     private void targets() throws IOException {

@@ -13,6 +13,7 @@ import sfo.ops.volume.Mirror;
 import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.ImageSpace;
+import sfo.protocol.control.OpenFile;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.DirectoryContents;
@@ -315,6 +316,14 @@ public interface Host {
     default List<ConnectedClient> clients(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
+
+    /** The files that the group's SMB clients have open on this host. */
+    default List<OpenFile> openFiles(GroupDefinition group, Call call) throws HostException {
+        return List.of();
+    }
+
+    /** Disconnects the SMB clients that have this {@link OpenFile#path} open. */
+    default void closeFile(GroupDefinition group, String path, Call call) throws HostException {}
 
     /** The initiators that are logged in to the target of a LUN, each with its address if the server reports one. */
     default List<String> initiators(String group, Lun lun, Call call) throws HostException {

@@ -81,6 +81,7 @@ import sfo.ops.share.smb.DomainMember;
 import sfo.ops.share.smb.InstalledModules;
 import sfo.ops.share.smb.PersistentHandles;
 import sfo.ops.share.smb.SmbClients;
+import sfo.ops.share.smb.SmbOpenFiles;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.snapshot.HostSnapshots;
 import sfo.ops.snapshot.LinuxSnapshotAccess;
@@ -103,6 +104,7 @@ import sfo.ops.volume.shared.SharedDisk;
 import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.ImageSpace;
+import sfo.protocol.control.OpenFile;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.Views.NicView;
@@ -333,6 +335,16 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
                         new Initiators(servers).list(group, call))
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    @Override
+    public List<OpenFile> openFiles(GroupDefinition group, Call call) throws HostException {
+        return new SmbOpenFiles(exec, servers, group.name(), mounts(group)).list(call);
+    }
+
+    @Override
+    public void closeFile(GroupDefinition group, String path, Call call) throws HostException {
+        new SmbOpenFiles(exec, servers, group.name(), mounts(group)).close(path, call);
     }
 
     @Override

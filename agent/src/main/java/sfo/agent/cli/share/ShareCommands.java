@@ -43,6 +43,7 @@ import sfo.protocol.model.Share;
             ShareCommands.ListVerb.class,
             ShowShare.class,
             ShareCommands.SetVerb.class,
+            CloseFile.class,
             ReopenShares.class,
             EndGrace.class,
             ShareCommands.Destroy.class

@@ -217,11 +217,11 @@ public record SmbClients(Exec exec, GroupServers servers) {
         return sessions;
     }
 
-    private static long pid(JsonNode session) {
+    static long pid(JsonNode session) {
         return session.path("server_id").path("pid").asLong();
     }
 
-    private JsonNode status(Server server, Call call, String... options) throws HostException {
+    JsonNode status(Server server, Call call, String... options) throws HostException {
         List<String> argv = new ArrayList<>(
                 List.of("smbstatus", "-s", server.file("smb.conf").toString(), "--json"));
         argv.addAll(List.of(options));

@@ -38,6 +38,7 @@ import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.ShellWord;
 import sfo.protocol.peer.RemoteCommand;
 
 /** Creates and changes shares. An unusable new share is rejected. A share that breaks later is left offline. */
@@ -236,18 +237,35 @@ public record LocalShares(GroupsPart part, GroupAccess access, PeerOperations pe
 
     @Override
     public CompletionStage<Answer> clients(String group) {
-        return access.snapshot(group)
-                .thenCompose(known -> part.runner().waiting(() -> {
-                    Optional<Answer> refused = access.notNow(group, known);
-                    return refused.isPresent()
-                            ? refused.get()
-                            : Answer.done(
-                                    "",
-                                    part.host()
-                                            .clients(
-                                                    known.state().definition().orElseThrow(),
-                                                    Call.within(Duration.ofSeconds(15))));
-                }));
+        return listed(group, part.host()::clients);
+    }
+
+    @Override
+    public CompletionStage<Answer> openFiles(String group) {
+        return listed(group, part.host()::openFiles);
+    }
+
+    private interface Listing {
+        List<?> of(GroupDefinition group, Call call) throws HostException;
+    }
+
+    private CompletionStage<Answer> listed(String group, Listing listing) {
+        return access.ifActive(
+                group,
+                known -> part.runner()
+                        .waiting(() -> Answer.done(
+                                "",
+                                listing.of(
+                                        known.state().definition().orElseThrow(),
+                                        Call.within(Duration.ofSeconds(15))))));
+    }
+
+    @Override
+    public CompletionStage<Answer> closeFile(String group, String path, Operator by) {
+        return HostAction.run(part, access, group, by, definition -> {
+            part.host().closeFile(definition, path, Call.within(Duration.ofSeconds(30)));
+            return "the clients that had " + ShellWord.of(path) + " open were disconnected";
+        });
     }
 
     @Override
