@@ -65,10 +65,6 @@ function userFields(share) {
       name: 'access', label: 'Access', choices: { 'read-write': 'Read and write', 'read-only': 'Read only' },
       initial: share?.readOnly ? 'read-only' : 'read-write', when: values => !naming(values), ifChanged,
     },
-    {
-      name: 'recycle', label: 'Days to keep deleted files', initial: share?.options.recycle ?? '0', required: true, when: smb, ifChanged: true,
-      hint: 'Each user gets a private recycle bin. With 0, deleted files are not kept.', attributes: { inputmode: 'numeric' },
-    },
   ];
 }
 
@@ -93,6 +89,11 @@ export function rightsFields(share) {
     ...userFields(share),
     ...Object.entries(initials).map(([name, initial]) => audience(name, initial, values => kindOf(values) === name)),
     { name: 'clients', label: 'Clients', hint: ADDRESSES, initial: clients, required: true, ifChanged: true, when: values => values[kindOf(values)] === 'listed' },
+    {
+      name: 'recycle', label: 'Days to keep deleted files', initial: share?.options.recycle ?? '0', required: true, ifChanged: true,
+      when: values => kindOf(values) !== 'nfsAudience',
+      hint: 'Each user gets a private recycle bin. With 0, deleted files are not kept.', attributes: { inputmode: 'numeric' },
+    },
   ];
 }
 

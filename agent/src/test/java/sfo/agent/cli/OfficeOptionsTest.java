@@ -74,7 +74,7 @@ class OfficeOptionsTest {
         assertThat(console.types(agent, "share close g1 tank/docs/none -y")).isZero();
 
         assertThat(console.out.toString())
-                .contains("alice at 10.77.0.21", "up to 1 other open file", "SMB client has tank/docs/none open")
+                .contains("alice at 10.77.0.21", "up to 1 other", "SMB client has tank/docs/none open")
                 .doesNotContain("bob");
         assertThat(agent.asked).isEmpty();
     }

@@ -126,6 +126,7 @@ class DashboardStorageIT extends Scenario {
         assertThat(smb(PASSWORD, "put " + letter + " letter").ok()).isTrue();
         mountsEveryShareWithItsLine();
         changesWhoCanUseTheShare();
+        givesUsersAHomeFolderAndClosesAFile();
         refusesAnExportWithoutClientsOrOfPrivateFiles();
 
         b.sfo.must("share create demo later --smb --guest --read-only --create-directories --path later");
@@ -163,6 +164,29 @@ class DashboardStorageIT extends Scenario {
         browser.press("guests" + ENTER);
         confirm("sfo user set demo bert --group=guests --remove-group=sales", "");
         assertThat(asBert("mkdir his")).contains("ACCESS_DENIED");
+        visit("shares", SHARE);
+    }
+
+    private void givesUsersAHomeFolderAndClosesAFile() throws IOException {
+        submit("[data-action=share-create]", "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30");
+        confirm("--homes --recycle=30", "");
+        StockClients clients = StockClients.of(cluster);
+        assertThat(clients.smbError(
+                        "bert", "put /etc/hosts f; del f; get .recycle/bert/f /dev/null", "-Ubert%" + PASSWORD))
+                .isEmpty();
+
+        cluster.closeAtEnd(clients.holdOpen("bert", ".recycle/bert/f", "-Ubert%" + PASSWORD)::destroy);
+        visit("clients", "bert");
+        browser.evaluate("document.querySelector('[name=show]').focus()");
+        browser.press(DOWN);
+        browser.awaitText(".page", "tank/homes/bert/.recycle/bert/f");
+        photograph("open-files");
+        press("[data-action=share-close]");
+        confirm("sfo share close demo", "");
+        browser.awaitText(".page", "No SMB client has a file open");
+        browser.evaluate("document.querySelector('[name=show]').focus()");
+        browser.press(UP);
+        b.sfo.must("share destroy demo homes --smb -y");
         visit("shares", SHARE);
     }
 

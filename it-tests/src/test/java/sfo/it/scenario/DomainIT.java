@@ -70,6 +70,7 @@ class DomainIT extends Scenario {
         assertThat(StockClients.of(cluster).smbError("scans", "mkdir scan", "-U%"))
                 .isEmpty();
         assertThat(owner(b, "scans/scan")).isEqualTo(owner);
+        domainUsersGetAHomeFolderAndABin();
         assertThat(smbAs("alice%wrong", "off", "ls")).contains("NT_STATUS_LOGON_FAILURE");
         assertThat(smbError("listed", "alice%" + ALICE, "put /etc/hosts hers")).isEmpty();
         assertThat(smbError("listed", "bob%" + BOB, "put /etc/passwd hers")).isEmpty();
@@ -92,6 +93,15 @@ class DomainIT extends Scenario {
         b.sfo.must("share set demo staff --read", "CORP\\carol,CORP\\Guest");
         a.sfo.must("domain leave demo -y");
         assertThat(smbAs("alice%" + ALICE, "off", "ls")).contains("NT_STATUS_");
+    }
+
+    private void domainUsersGetAHomeFolderAndABin() {
+        b.sfo.must("share create demo homes --smb --homes --recycle 30");
+        assertThat(smbError("alice", "alice%" + ALICE, "put /etc/hosts f; del f; get .recycle/alice/f /dev/null"))
+                .isEmpty();
+        assertThat(smbError("alice", "bob%" + BOB, "ls")).contains(DENIED);
+        assertThat(b.sh("cd " + TANK + "/homes; stat -c '%n %a %u' *")).matches("CORP\\\\alice 700 1\\d{7}\\s");
+        b.sfo.must("share destroy demo homes -y");
     }
 
     private void onlyDomainUsersNeedTheController() throws IOException {

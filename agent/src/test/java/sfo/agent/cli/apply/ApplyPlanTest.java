@@ -43,7 +43,6 @@ class ApplyPlanTest {
             volumes = [ { name = tank, size = 1.5G, fs = btrfs } ]
             users = [ { name = alice, uid = 70001 } ]
             shares = [
-              { name = homes, protocol = smb, homes = true, recycle = 30 }
               { name = "Größe 1", protocol = smb, path = "a b", continuous = true, options { comment = "${x} \\"#\\"", "create mask" = 0660 } }
               { name = vm, protocol = nfs, path = vm, durability = client, clients = [ "10.0.0.5(rw,no_root_squash)", "10.0.0.0/24(ro)" ] }
             ]
@@ -340,5 +339,26 @@ class ApplyPlanTest {
                         "--backing=w=/dev/sdz",
                         "--fs=btrfs")
                 .doesNotContain("10.77", "--lease", "--witness");
+    }
+
+    @Test
+    void homeFoldersAndARecycleBinAreExportedAndChanged() throws IOException {
+        String file = BARE + """
+                volumes = [ { name = tank, size = 1G } ]
+                shares = [ { name = homes, protocol = smb, homes = true, recycle = 30 } ]
+                """;
+        GroupDefinition group = apply(file);
+        assertThat(group.shares().getFirst().path()).isEqualTo("homes/%u");
+        assertThat(group.shares().getFirst().options())
+                .containsEntry("homes", "yes")
+                .containsEntry("recycle", "30");
+
+        assertThat(plan(file).differences()).isEmpty();
+        assertThat(plan(Hocon.document(GroupExport.of(group))).differences()).isEmpty();
+        assertThat(apply(file.replace("30", "0")).shares().getFirst().options()).doesNotContainKey("recycle");
+        assertThat(problems(file.replace("30", "forever")))
+                .singleElement()
+                .asString()
+                .contains("a number of days");
     }
 }

@@ -1,5 +1,8 @@
 package sfo.it.cluster.client;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.stream.Stream;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Shell;
@@ -56,5 +59,18 @@ public record StockClients(Shell host, String address) {
 
     private static String contentOrError(Exec.Output output) {
         return output.ok() ? output.out() : output.toString();
+    }
+
+    /** Starts an smbclient that opens the file for writing, and waits for further commands. The caller must end it. */
+    public Process holdOpen(String share, String file, String user) throws IOException {
+        List<String> argv = List.of("smbclient", "-s", "/dev/null", user, "//" + address + "/" + share);
+        Process session = new ProcessBuilder(host.command(argv))
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        session.outputWriter(StandardCharsets.UTF_8)
+                .append("open " + file + "\n")
+                .flush();
+        return session;
     }
 }
