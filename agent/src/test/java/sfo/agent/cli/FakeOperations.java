@@ -82,6 +82,10 @@ public final class FakeOperations
                 UnitOperations,
                 DrillOperations,
                 BackupOperations {
+    public static final Supplier<ReportOperations> NO_REPORTS = () -> {
+        throw new UnsupportedOperationException("no command reads reports");
+    };
+
     public static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
     public static final GroupDefinition G1 = GroupSetting.forNewGroup(group("g1"));
 
@@ -730,6 +734,7 @@ public final class FakeOperations
     }
 
     /** The operations as they are set up now. Those that no test uses are null. */
+    @SuppressWarnings("NullAway")
     public Operations operations() {
         return new Operations(
                 this,
@@ -756,9 +761,5 @@ public final class FakeOperations
                 new FakeAlerts(),
                 shared,
                 settings);
-    }
-
-    public static ReportOperations noReports() {
-        throw new UnsupportedOperationException("no command reads reports");
     }
 }

@@ -76,7 +76,7 @@ class ActionsTest {
                         Optional::empty,
                         arguments -> new RemoteCommand.Output(0, "{}", ""),
                         actions,
-                        new ClusterView(FakeOperations::noReports)));
+                        new ClusterView(FakeOperations.NO_REPORTS)));
     }
 
     @AfterEach

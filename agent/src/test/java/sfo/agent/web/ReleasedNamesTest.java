@@ -32,7 +32,7 @@ class ReleasedNamesTest {
         assertThat(lines).isNotEmpty();
         FakeOperations agent = new FakeOperations();
         try (History history = new History("a", data);
-                ClusterView cluster = new ClusterView(FakeOperations::noReports)) {
+                ClusterView cluster = new ClusterView(FakeOperations.NO_REPORTS)) {
             Routes routes = new Routes(
                     agent::operations,
                     Optional::empty,

@@ -45,7 +45,7 @@ class WebServerTest {
             new Actions(
                     agent::operations,
                     new ActionLog(Path.of("target/no-actions"), new History("a", Path.of("target/no-actions")))),
-            new ClusterView(FakeOperations::noReports));
+            new ClusterView(FakeOperations.NO_REPORTS));
     private final InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve());
     private SocketFactory sockets = SocketFactory.getDefault();
 

@@ -85,9 +85,9 @@ record EmbeddedVolumes(EmbeddedHost host) implements Place {
                 });
             }
 
-            /** Empty, because copying from a simulated snapshot has no advantage. */
             @Override
             public Optional<Path> folder(String name) {
+                // Copying from a simulated snapshot has no advantage.
                 return Optional.empty();
             }
 

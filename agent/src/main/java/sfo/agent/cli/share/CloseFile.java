@@ -24,7 +24,7 @@ import sfo.protocol.model.ShellWord;
         },
         footer = {"", "Example: sfo share close g1 tank/sales/offer.docx"})
 final class CloseFile extends OnGroup {
-    @Parameters(index = "1", paramLabel = "FILE", description = "The file, as sfo clients --files shows it.")
+    @Parameters(index = "1", paramLabel = "FILE", description = "The file, as sfo clients GROUP --files shows it.")
     String path = "";
 
     @Mixin

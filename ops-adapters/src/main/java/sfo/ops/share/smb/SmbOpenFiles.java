@@ -91,7 +91,7 @@ public final class SmbOpenFiles {
                                         || ranges.contains(List.<Object>of(file.path("fileid"), pid)))));
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 
     /** One connection can have several users. With a forced user or an admin user, the file's ID is none of theirs. */
