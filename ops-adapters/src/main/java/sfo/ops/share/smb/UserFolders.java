@@ -95,17 +95,19 @@ public final class UserFolders {
                 && !share.options().getOrDefault("recycle:directory_mode", "").matches(".*7.");
     }
 
-    /** The components of the bin's path, one of which is the user's own. A guest chooses the value of %U freely. */
+    /** The components of the bin's path, one of which is the user's own. */
     private static List<String> bin(Share share) {
+        // A guest chooses the value of %U freely, and an anonymous one has none.
+        String user = share.guest() ? OfficeShares.ACCOUNT : "%U";
         List<String> parts = Stream.of(share.options()
                         .getOrDefault(SmbOptions.REPOSITORY, DEFAULT_BIN)
+                        .replace("%U", user)
                         .split("/"))
                 .filter(part -> !part.isEmpty() && !part.equals("."))
                 .toList();
         return ownPart(parts) < parts.size()
                 ? parts
-                : Stream.concat(parts.stream(), Stream.of(share.guest() ? "%u" : "%U"))
-                        .toList();
+                : Stream.concat(parts.stream(), Stream.of(user)).toList();
     }
 
     private static int ownPart(List<String> parts) {

@@ -3,6 +3,7 @@ package sfo.ops.share.smb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,8 @@ class UserFoldersOnHostTest extends Sandbox {
     private final ServerHost host = new ServerHost(this, "smbd", "smbclient", "setpriv");
     private final GroupServers servers = host.servers("a");
 
+    private boolean guests;
+
     @BeforeEach
     void open() {
         assumeTrue(InstalledModules.lacks().isEmpty(), "needs samba-vfs-modules");
@@ -41,7 +44,7 @@ class UserFoldersOnHostTest extends Sandbox {
                 .map(option -> option.split("=", 2))
                 .collect(Collectors.toMap(option -> option[0], option -> option[1]));
         SmbServer server =
-                host.smbServer(new Share(name, Share.Protocol.SMB, "tank", path, false, false, List.of(), 1, all));
+                host.smbServer(new Share(name, Share.Protocol.SMB, "tank", path, false, guests, List.of(), 1, all));
         new SmbServerAdapter(EXEC, servers).apply(server, call());
         for (String user : USERS) {
             new SmbPasswords(EXEC, servers).set(host.group, Path.of(server.state()), user, "secret", call());
@@ -156,5 +159,31 @@ class UserFoldersOnHostTest extends Sandbox {
         SmbServer longer = host.smbServer(new Share(
                 "docs", Share.Protocol.SMB, "tank", "docs", false, false, List.of(), 1, Map.of("recycle", "60")));
         assertThat(adapter.holds(longer, adapter.inspect(longer, call()))).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"recycle=30", "vfs objects=recycle; recycle:repository=.recycle/%U"})
+    void allGuestsShareOneBinBesideThoseOfTheUsers(String options) throws Exception {
+        guests = true;
+        serve("docs", "docs", options);
+
+        writeAndDelete("bin", "docs", "one");
+        writeAndDelete("visitor", "docs", "two");
+        host.smb("docs", "%", "put " + dir.resolve("local") + " three; del three");
+
+        assertThat(inVolume("cd docs/.recycle; find * -type f").lines())
+                .containsExactlyInAnyOrder("bin/one", "nobody/two", "nobody/three");
+    }
+
+    @Test
+    void aUserWhoseNameHasAnApostropheGetsAFolder() throws Exception {
+        serve("docs", "docs", "recycle=30");
+        Files.writeString(dir.resolve("passwd"), "o'brien:x:70001:70001::/:/bin/false\n");
+
+        inVolume(
+                "unshare -m sh -c 'mount -t tmpfs run /run; mount --bind ../passwd /etc/passwd; sh $0 home o_brien homes' "
+                        + servers.server(host.group, "smb").file(UserFolders.SCRIPT));
+
+        assertThat(inVolume("stat -c '%n %u %a' homes/*")).isEqualTo("homes/o_brien 70001 700");
     }
 }
