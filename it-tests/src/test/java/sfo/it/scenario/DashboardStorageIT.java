@@ -86,6 +86,7 @@ class DashboardStorageIT extends Scenario {
         assertThat(StockClients.of(cluster).lunIo("vm", 1, "read 20M 4k")).isTrue();
         visit("charts", "Failover to b");
         browser.screenshot("charts-failed-over");
+        givesUsersAHomeFolderAndClosesAFile();
         changesAndRemovesWhatItCreated();
         chartsAResync();
 
@@ -126,7 +127,6 @@ class DashboardStorageIT extends Scenario {
         assertThat(smb(PASSWORD, "put " + letter + " letter").ok()).isTrue();
         mountsEveryShareWithItsLine();
         changesWhoCanUseTheShare();
-        givesUsersAHomeFolderAndClosesAFile();
         refusesAnExportWithoutClientsOrOfPrivateFiles();
 
         b.sfo.must("share create demo later --smb --guest --read-only --create-directories --path later");
@@ -168,6 +168,7 @@ class DashboardStorageIT extends Scenario {
     }
 
     private void givesUsersAHomeFolderAndClosesAFile() throws IOException {
+        visit("shares", SHARE);
         submit("[data-action=share-create]", "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30");
         confirm("--homes --recycle=30", "");
         StockClients clients = StockClients.of(cluster);
@@ -187,7 +188,6 @@ class DashboardStorageIT extends Scenario {
         browser.evaluate("document.querySelector('[name=show]').focus()");
         browser.press(UP);
         b.sfo.must("share destroy demo homes --smb -y");
-        visit("shares", SHARE);
     }
 
     private void refusesAnExportWithoutClientsOrOfPrivateFiles() throws IOException {
