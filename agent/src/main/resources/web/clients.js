@@ -2,15 +2,17 @@
 // The page of connected clients. Listing them starts processes on the active appliance, so it shows one group at a time.
 
 import { resource } from './api.js';
-import { h } from './dom.js';
+import { h, redraw } from './dom.js';
 import { fieldView } from './fields.js';
 import { pagedList, table } from './list.js';
+import { hasToken, post, tokenField } from './session.js';
 import { actionsColumn, fileButtons } from './storage.js';
 import { empty, loaded, muted } from './widgets.js';
 
 /** @typedef {{ protocol: string, address: string, user: string, resources: string[] }} Client */
 /** @typedef {{ path: string, user: string, address: string, writes: boolean, locked: boolean }} OpenFile */
 
+const INTERVAL = 5000;
 const chosen = { group: '', show: 'clients' };
 /** @type {Record<string, (client: Client) => unknown>} */
 const COLUMNS = {
@@ -52,6 +54,36 @@ function fileList(rows, group, cluster) {
   });
 }
 
+/** @type {{ group: string, askedAt: number, busy: boolean, rows?: OpenFile[], error?: string }} */
+let listing = { group: '', askedAt: 0, busy: false };
+
+/**
+ * The names of files are private, so they need the storage token.
+ * @param {string} group
+ * @param {import('./reports.js').Cluster} cluster
+ */
+function openFiles(group, cluster) {
+  if (listing.group !== group) listing = { group, askedAt: 0, busy: false };
+  const shown = listing;
+  const request = { action: 'clients', group, fields: {} };
+  const load = async () => {
+    Object.assign(shown, { askedAt: Date.now(), busy: true });
+    const { json, error } = await post('browse', request).catch(() => ({ json: undefined, error: 'The agent did not answer.' }));
+    Object.assign(shown, { rows: json, error, busy: false });
+    redraw();
+  };
+  const notice = shown.error && h('p.notice.critical', { role: 'alert' }, shown.error);
+  if (!hasToken(request)) {
+    const onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      void load();
+    };
+    return [notice, h('form.toolbar', { onsubmit }, tokenField(request), h('button', { type: 'submit' }, 'Show'))];
+  }
+  if (!shown.busy && Date.now() - shown.askedAt > INTERVAL) void load();
+  return shown.rows ? fileList(shown.rows, group, cluster) : notice || empty('Loading…');
+}
+
 /** @param {import('./reports.js').Cluster} cluster */
 export function clientsPage(cluster) {
   const { groups, isDown } = cluster;
@@ -59,13 +91,13 @@ export function clientsPage(cluster) {
   const { name, active } = groups.find(group => group.name === chosen.group) ?? groups[0];
   chosen.group = name;
   const choices = Object.fromEntries(groups.map(group => [group.name, group.name]));
-  const render = chosen.show === 'clients' ? clientList : (/** @type {OpenFile[]} */ rows) => fileList(rows, name, cluster);
+  const content = (/** @type {string} */ on) => (chosen.show === 'clients' ? loaded(resource(`clients/${name}`, INTERVAL, on), clientList) : openFiles(name, cluster));
   return [
     h('div.choices', {},
       groups.length > 1 && fieldView({ name: 'group', label: 'Group', choices }, chosen),
       fieldView({ name: 'show', label: 'Show', choices: { clients: 'Clients', 'open-files': 'Open SMB files' } }, chosen)),
     h('section.card', {}, active === null || isDown(active)
       ? empty(`The clients of ${name} are unknown, because its active appliance is not responding.`)
-      : loaded(resource(`${chosen.show}/${name}`, 5000, active), render)),
+      : content(active)),
   ];
 }

@@ -3,6 +3,7 @@ package sfo.agent.web;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -150,9 +151,11 @@ public final class Actions {
                     "Expected a JSON object with only the fields action, group, appliance, plugin, fields, hash, reason and width.");
         }
         Action action = parsed.get();
-        if ((step == Step.BROWSE) != StorageAction.BROWSE.equals(action.action())) {
+        if ((step == Step.BROWSE) != (storage && StorageAction.LISTINGS.contains(action.action()))) {
             return Response.text(
-                    400, "Send " + StorageAction.BROWSE + ", and no other action, to /api/v1/actions/browse.");
+                    400,
+                    "Send " + String.join(" and ", StorageAction.LISTINGS)
+                            + ", and no other action, to /api/v1/actions/browse.");
         }
         String operator = "dashboard at " + client.getHostAddress();
         try {
@@ -197,7 +200,10 @@ public final class Actions {
         return listing.answer()
                 .body()
                 .map(Response::json)
-                .orElseGet(() -> Response.text(409, listing.output().strip()));
+                // A forwarded command has only its output.
+                .orElseGet(() -> listing.answer().exit() == ExitCode.DONE
+                        ? new Response(200, Response.JSON, listing.output().getBytes(StandardCharsets.UTF_8))
+                        : Response.text(409, listing.output().strip()));
     }
 
     private static Plan notReady(String command, String text, Answer answer, Action action) {

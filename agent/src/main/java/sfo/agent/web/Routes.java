@@ -52,7 +52,7 @@ public record Routes(
     /** A path segment that the CLI parser cannot mistake for an option or an argument file. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][\\w.-]{0,252}");
     /** The routes that the group's active appliance answers. */
-    private static final Set<String> ON_ACTIVE = Set.of("services 1", "clients 1", "open-files 1");
+    private static final Set<String> ON_ACTIVE = Set.of("services 1", "clients 1");
 
     private static final String SNAPSHOTS = "snapshots 1";
     /**
@@ -73,7 +73,6 @@ public record Routes(
             Map.entry("services 0", "auto list"),
             Map.entry("services 1", "auto list"),
             Map.entry("clients 1", "clients"),
-            Map.entry("open-files 1", "clients --files"),
             Map.entry(SNAPSHOTS, "snapshot list"),
             Map.entry("backups 0", "backup list"),
             Map.entry("backups 3", "backup diff"),

@@ -16,7 +16,8 @@ import sfo.protocol.model.Rights;
  * @param command the subcommand, with its fixed options
  */
 record StorageAction(String command, List<Field> fields) {
-    static final String BROWSE = "snapshot-browse";
+    /** The actions that only list files. Their names are private, so the read token does not suffice. */
+    static final List<String> LISTINGS = List.of("snapshot-browse", "clients");
 
     private static final Map<String, StorageAction> ALL = Stream.of(
                     of(
@@ -44,6 +45,7 @@ record StorageAction(String command, List<Field> fields) {
                             Field.CLIENTS),
                     of("share destroy", Field.PROTOCOL),
                     of("share close"),
+                    new StorageAction("clients --files --json", List.of()),
                     of("user add", Field.PASSWORD, Field.GROUPS),
                     of("user set", Field.GROUPS, Field.REMOVE_GROUPS),
                     of("user passwd", Field.PASSWORD),
@@ -90,6 +92,7 @@ record StorageAction(String command, List<Field> fields) {
         boolean onVolume = words.get(0).equals("snapshot");
         String owner = onVolume ? group + "/" + Names.name("volume", values.getOrDefault("volume", "")) : group;
         String name = values.getOrDefault("name", "");
+        List<String> subjects = fields.contains(Field.NAME) ? List.of(owner, name) : List.of(owner);
         List<String> options = Stream.of(
                         fields.stream()
                                 .filter(field -> field != Field.VOLUME || !onVolume)
@@ -102,7 +105,7 @@ record StorageAction(String command, List<Field> fields) {
                 .toList();
         return (name.startsWith("-")
                         ? Stream.of(words.subList(0, 2), options, List.of("--", owner, name))
-                        : Stream.of(words.subList(0, 2), List.of(owner, name), options))
+                        : Stream.of(words.subList(0, 2), subjects, options))
                 .flatMap(List::stream)
                 .toList();
     }

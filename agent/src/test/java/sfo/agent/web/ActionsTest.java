@@ -482,4 +482,13 @@ class ActionsTest {
                 .latest(entry -> entry.state().equals("DONE"))
                 .isPresent());
     }
+
+    @Test
+    void theNamesOfOpenFilesNeedTheStorageToken() throws Exception {
+        String listing = "\"action\": \"clients\", \"group\": \"g1\", \"fields\": {}";
+
+        assertThat(send(post("browse", STORAGE, listing)).body()).contains("tank/docs/offer.docx");
+        assertThat(send(post("browse", OPERATOR, listing)).statusCode()).isEqualTo(403);
+        assertThat(send(post("browse", READ, listing)).statusCode()).isEqualTo(403);
+    }
 }

@@ -73,6 +73,7 @@ class DashboardStorageIT extends Scenario {
 
         createsAUserAndAShare();
         restoresADeletedFile();
+        listsOpenFilesOnTheStandby();
         managesTargetsAndJobsOnAPhone();
         showsTheActiveAppliance();
         showsTheLastKnownValuesAfterAPowerCut();
@@ -167,6 +168,22 @@ class DashboardStorageIT extends Scenario {
         visit("shares", SHARE);
     }
 
+    private void listsOpenFilesOnTheStandby() throws IOException {
+        Process session = StockClients.of(cluster).holdOpen(SHARE, "letter", "-Uanna%" + PASSWORD);
+        cluster.closeAtEnd(session::destroy);
+        visit("clients", "anna");
+        show(DOWN);
+        browser.awaitText(".page", "tank/team/letter");
+        session.destroy();
+        browser.awaitText(".page", "No SMB client has a file open");
+        show(UP);
+    }
+
+    private void show(String key) throws IOException {
+        browser.evaluate("document.querySelector('[name=show]').focus()");
+        browser.press(key);
+    }
+
     private void givesUsersAHomeFolderAndClosesAFile() throws IOException {
         visit("shares", SHARE);
         submit("[data-action=share-create]", "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30");
@@ -178,15 +195,13 @@ class DashboardStorageIT extends Scenario {
 
         cluster.closeAtEnd(clients.holdOpen("bert", ".recycle/bert/f", "-Ubert%" + PASSWORD)::destroy);
         visit("clients", "bert");
-        browser.evaluate("document.querySelector('[name=show]').focus()");
-        browser.press(DOWN);
+        show(DOWN);
         browser.awaitText(".page", "tank/homes/bert/.recycle/bert/f");
         photograph("open-files");
         press("[data-action=share-close]");
         confirm("sfo share close demo", "");
         browser.awaitText(".page", "No SMB client has a file open");
-        browser.evaluate("document.querySelector('[name=show]').focus()");
-        browser.press(UP);
+        show(UP);
         b.sfo.must("share destroy demo homes --smb -y");
     }
 
