@@ -99,7 +99,7 @@ class DomainIT extends Scenario {
         b.sfo.must("share create demo homes --smb --homes --recycle 30");
         assertThat(smbError("alice", "alice%" + ALICE, "put /etc/hosts f; del f; get .recycle/alice/f /dev/null"))
                 .isEmpty();
-        assertThat(smbError("alice", "bob%" + BOB, "ls")).contains(DENIED);
+        assertThat(smbError("alice", "bob%" + BOB, "ls")).contains("NT_STATUS_BAD_NETWORK_NAME");
         assertThat(b.sh("cd " + TANK + "/homes; stat -c '%n %a %u' *")).matches("CORP\\\\alice 700 1\\d{7}\\s");
         b.sfo.must("share destroy demo homes -y");
     }
