@@ -188,8 +188,9 @@ final class EmbeddedMirror implements Mirror {
     @Override
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
         VolumeId id = new VolumeId(group, volume.name());
-        Target target = new Target(
-                volume.name(), host.appliance(), volume.port(), group + "/" + volume.name() + "/" + claim.tag());
+        // The name identifies the link, so it must differ from that of a former standby under the same claim.
+        String export = group + "/" + volume.name() + "/" + claim.tag() + "@" + host.appliance();
+        Target target = new Target(volume.name(), host.appliance(), volume.port(), export);
         change("open-target", call, () -> secondary.open(id, claim, equal, target));
         return target;
     }

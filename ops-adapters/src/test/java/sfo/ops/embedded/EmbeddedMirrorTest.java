@@ -189,7 +189,7 @@ class EmbeddedMirrorTest {
 
     @Test
     void aStalePrimaryCantConnectToTheExportOfANewerClaim() throws Exception {
-        Target stale = new Target("tank", "b", 10809, GROUP + "/tank/" + A1.tag());
+        Target stale = new Target("tank", "b", 10809, GROUP + "/tank/" + A1.tag() + "@b");
         pair.world.cutLink("a", "b");
         state(pair.a);
         pair.world.mendLink("a", "b");
@@ -324,5 +324,16 @@ class EmbeddedMirrorTest {
         assertThat(sync(pair.b)).isEqualTo(Sync.NEW);
         assertThatThrownBy(() -> revert(pair.a, primary("a", A1), Facts.of("role", "idle")))
                 .hasMessageContaining("still mounted");
+    }
+
+    /** The active appliance drops each link that a spare still reports. */
+    @Test
+    void aNewStandbyHasAnotherLinkThanTheFormerOne() throws Exception {
+        EmbeddedHost c = pair.open("c");
+        c.mirror().create(GROUP, volume(), call());
+
+        c.mirror().openTarget(GROUP, volume(), A1, false, call());
+
+        assertThat(state(c).link()).isNotEmpty().isNotEqualTo(state(pair.b).link());
     }
 }
