@@ -38,7 +38,8 @@ class ManySharesIT extends Scenario {
         Map<String, Integer> few = started(20, 2, folder.resolve("few"));
         Map<String, Integer> many = started(1000, 100, folder.resolve("many"));
         System.out.println("processes started: for a few " + few + ", for many " + many);
-        assertThat(few).isNotEmpty();
+        // The JDK's helper refuses to work for a running agent once Java has been updated.
+        assertThat(few.keySet()).isNotEmpty().noneMatch(program -> program.endsWith("/jspawnhelper"));
         String counts = many + ", and for a few: " + few;
         assertThat(sum(many, false)).as(counts).isLessThanOrEqualTo(sum(few, false) + MORE);
         assertThat(sum(many, true)).as(counts).isLessThanOrEqualTo(sum(few, true) + MORE_IP);

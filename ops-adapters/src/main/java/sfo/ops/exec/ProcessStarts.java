@@ -44,8 +44,10 @@ public final class ProcessStarts {
      * Replaces the JDK's default way to start a process, whose jspawnhelper refuses to work for a running JVM once the JDK
      * on disk has been updated. FORK copies the JVM's page tables: with a heap of 100 MiB, it takes 5.4 ms for each
      * command, and VFORK 0.6 ms. Java 25 deprecates VFORK, so later versions get FORK.
+     *
+     * <p>This has no effect once a process has been started, which JNA does when it is loaded.
      */
-    static void chooseMechanism() {
+    public static void chooseMechanism() {
         String property = "jdk.lang.Process.launchMechanism";
         if (System.getProperty(property) != null || Architecture.current().isEmpty()) {
             return;
