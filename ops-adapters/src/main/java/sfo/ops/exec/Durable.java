@@ -1,5 +1,6 @@
 package sfo.ops.exec;
 
+import com.sun.jna.LastErrorException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -7,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import sfo.ops.libc.Libc;
 
 /** Writes files atomically: after a power cut, a file has either its old or its new content. */
 public final class Durable {
@@ -36,6 +38,20 @@ public final class Durable {
         Path folder = file.toAbsolutePath().getParent();
         if (Files.deleteIfExists(file) && folder != null) {
             sync(folder);
+        }
+    }
+
+    /** Flushes the whole file system of a directory. This also waits for every write of the clients. */
+    public static void syncFileSystem(Path folder) throws IOException {
+        try {
+            int descriptor = Libc.open(folder.toString(), Libc.O_RDONLY_CLOEXEC);
+            try {
+                Libc.syncfs(descriptor);
+            } finally {
+                Libc.close(descriptor);
+            }
+        } catch (LastErrorException e) {
+            throw new IOException("cannot flush the file system: " + Libc.words(e), e);
         }
     }
 

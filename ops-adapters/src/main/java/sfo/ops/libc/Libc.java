@@ -75,6 +75,8 @@ public final class Libc {
     /** Does not throw, because the descriptor is gone even after an error. */
     public static native int close(int fd);
 
+    public static native int syncfs(int fd) throws LastErrorException;
+
     public static native int setns(int fd, int kind) throws LastErrorException;
 
     public static native int if_nametoindex(String name) throws LastErrorException;

@@ -19,12 +19,16 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
 import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Share;
 
-/** Creates the directories of new shares, so that the clients of a writable share can write to them. */
-final class MissingDirectories {
+/**
+ * Creates the directories of new shares, so that the clients of a writable share can write to them. Each change is
+ * flushed, because the standby cannot serve a share whose directory a power cut has lost.
+ */
+public final class MissingDirectories {
     private static final Pattern ONE_NAME = Pattern.compile("[A-Za-z_][\\w.-]*");
     private static final Set<PosixFilePermission> READ_ONLY = PosixFilePermissions.fromString("rwxr-xr-x");
     private static final Path TOP = Path.of("/");
@@ -35,7 +39,7 @@ final class MissingDirectories {
     private MissingDirectories() {}
 
     /** Does not follow symbolic links, which a client may have put on the volume. */
-    static List<Path> create(List<Share> shares, Function<String, Path> mountPoints) throws HostException {
+    public static List<Path> create(List<Share> shares, Function<String, Path> mountPoints) throws HostException {
         List<Path> created = new ArrayList<>();
         try {
             create(shares, mountPoints, created);
@@ -116,7 +120,9 @@ final class MissingDirectories {
         created.add(real);
         try (Held directory = Held.entry(entry)) {
             Files.setPosixFilePermissions(directory.path(), READ_ONLY);
+            Durable.sync(directory.path());
         }
+        Durable.sync(entry.resolveSibling(""));
     }
 
     /**
@@ -130,6 +136,7 @@ final class MissingDirectories {
         try (Held directory = Held.exactly(mountPoint, Path.of(share.directory()), entry -> {})) {
             if (isUntouched(directory.path())) {
                 makeWritable(share, directory.path());
+                Durable.sync(directory.path());
             }
         } catch (Held.Redirected link) {
             // The agent did not create the link's target.

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
 import sfo.ops.path.Held;
 import sfo.ops.share.smb.UserFolders;
 import sfo.protocol.model.Permissions;
@@ -63,6 +64,7 @@ final class DirectoryRights {
     private final int uid;
     private final int gid;
     private int formerGid;
+    private boolean entriesChanged;
     private long left;
     private String firstLeft = "";
 
@@ -96,7 +98,11 @@ final class DirectoryRights {
             if (!SmbModules.hasWindowsAcls(wanted.share())) {
                 adoptEntries(held, directory, directory.equals(mount), 0);
             }
+            if (entriesChanged) {
+                Durable.syncFileSystem(held);
+            }
             Files.setAttribute(held, "unix:mode", wanted.mode());
+            Durable.sync(held);
         } catch (IOException | DirectoryIteratorException e) {
             throw new HostException("cannot set the permissions of " + directory + ": " + e, e);
         }
@@ -147,6 +153,7 @@ final class DirectoryRights {
             if (!is.key.equals(Files.getAttribute(held, "fileKey"))) {
                 return;
             }
+            entriesChanged |= is.gid != gid || (is.isDirectory() ? mode | SET_GROUP : mode) != is.permissions();
             if (is.gid != gid) {
                 Files.setAttribute(held, "unix:gid", gid);
             }
