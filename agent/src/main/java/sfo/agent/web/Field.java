@@ -6,7 +6,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Problem;
@@ -14,35 +13,36 @@ import sfo.protocol.model.Rights;
 
 /** A field of a {@link StorageAction}. The command validates its value; this only keeps it from meaning more than it should. */
 enum Field {
-    NAME("share|user|target|snapshot|auto-service"),
-    VOLUME("volume"),
-    PROTOCOL("protocol"),
-    PATH("path|directory"),
-    TO("(?<=--)to"),
-    START("start"),
-    ACCESS("access"),
-    GUEST("guest"),
-    HOMES("homes"),
-    RECYCLE("(?<=--)recycle"),
-    READ("rights|user or group|read"),
-    WRITE("rights|user or group|write"),
+    NAME("share", "SMB share", "NFS share", "user", "target", "snapshot", "auto-service"),
+    VOLUME,
+    PROTOCOL,
+    PATH("directory"),
+    TO,
+    START,
+    ACCESS,
+    GUEST,
+    HOMES,
+    RECYCLE,
+    READ("rights", "user or group", "readers"),
+    WRITE("rights", "user or group"),
     GROUPS("Unix group"),
-    REMOVE_GROUPS("remove-group"),
-    AUDIENCE("audience"),
-    CLIENTS("clients?|address"),
-    INITIATORS("initiator"),
-    SIZE("size"),
-    LUN("(?<=--)lun"),
-    SCHEDULE("schedule"),
-    KEEP("keep(?!-)|retention"),
-    KEEP_DAYS("keep-days"),
-    PASSWORD("password");
+    REMOVE_GROUPS("--remove-group"),
+    AUDIENCE,
+    CLIENTS("client", "--client", "client option", "address", "mask"),
+    INITIATORS("initiator", "--initiator"),
+    SIZE,
+    LUN("LUN"),
+    SCHEDULE("--at"),
+    KEEP("retention", "number of snapshots to keep"),
+    KEEP_DAYS("days to keep"),
+    PASSWORD;
 
-    /** A pattern for the words with which the subject of a {@link Problem} names this field. */
-    private final String subjects;
+    /** The subjects of a {@link Problem} that belong to this field, besides its key and the option of that name. */
+    @SuppressWarnings("ImmutableEnumChecker")
+    private final List<String> subjects;
 
-    Field(String subjects) {
-        this.subjects = subjects;
+    Field(String... subjects) {
+        this.subjects = List.of(subjects);
     }
 
     String key() {
@@ -98,15 +98,13 @@ enum Field {
         return path;
     }
 
-    /** The field that a problem is about. Of those that match its subject, one that contains its value comes first. */
+    /** The field that a problem is about. Of those that have its subject, one that contains its value comes first. */
     static Optional<Field> blamed(List<Field> fields, Map<String, String> values, Problem problem) {
         Predicate<Field> hasValue =
-                field -> field != NAME && values.getOrDefault(field.key(), "").contains(problem.value());
-        // The subject of another field's problem may also name the share or the target.
+                field -> values.getOrDefault(field.key(), "").contains(problem.value());
         return fields.stream()
-                .filter(field -> Pattern.compile("\\b(" + field.subjects + ")\\b")
-                        .matcher(problem.subject())
-                        .find())
+                .filter(field -> field.subjects.contains(problem.subject())
+                        || List.of(field.key(), "--" + field.key()).contains(problem.subject()))
                 .max(Comparator.comparing(hasValue::test).thenComparing(Comparator.naturalOrder()));
     }
 }

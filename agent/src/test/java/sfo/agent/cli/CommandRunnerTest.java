@@ -422,7 +422,7 @@ class CommandRunnerTest {
                         Volume.Mode.SYNCHRONOUS,
                         Volume.LinkLoss.SOLO,
                         Map.of("a", "drbd:web-1", "b", "drbd:web-1")));
-        agent.resources = List.of(new Views.FoundView("drbd:web-9", 0, "", "down", "it is not up"));
+        agent.resources = List.of(new Views.FoundView("drbd:web-9", 0, "", "down", "it is not up", false));
         assertThat(script.types(agent, "cdp create g1 --drbd web-*")).isEqualTo(3);
         assertThat(script.err.toString()).contains("drbd:web-9: it is not up");
         assertThat(agent.asked).hasSize(1);

@@ -123,8 +123,8 @@ public final class FakeOperations
     private static final Views.StorageView ZFS =
             new Views.StorageView(Views.StorageView.POOL, List.of(), "zpool list does not answer");
     volatile List<Views.FoundView> resources = List.of(
-            new Views.FoundView("drbd:web-1", 10L << 30, "", "Secondary, UpToDate", ""),
-            new Views.FoundView("drbd:web-2", 20L << 30, "", "Secondary, UpToDate", ""));
+            new Views.FoundView("drbd:web-1", 10L << 30, "", "Secondary, UpToDate", "", false),
+            new Views.FoundView("drbd:web-2", 20L << 30, "", "Secondary, UpToDate", "", false));
     volatile List<String> appliances = List.of("b", "a");
     final FakeSharedSettings shared = new FakeSharedSettings();
     volatile String stateOfA = "unreachable";

@@ -32,6 +32,7 @@ import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.control.Views.FoundView;
 import sfo.protocol.control.Views.StorageView;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 
 /**
@@ -160,7 +161,8 @@ public final class StorageScanner {
                     0,
                     "",
                     "down",
-                    "the resource is down, so its size is unknown; run: drbdadm up " + name);
+                    "the resource is down, so its size is unknown; run: drbdadm up " + name,
+                    false);
         }
         String type = mounted.getOrDefault("/dev/drbd" + device.group(1), "");
         long bytes = 1024 * Long.parseLong(device.group(2));
@@ -177,7 +179,8 @@ public final class StorageScanner {
                 type,
                 (now.get().isPrimary() ? "Primary, " : "Secondary, ")
                         + now.get().disk() + ", " + now.get().connection(),
-                against);
+                against,
+                false);
     }
 
     private static Optional<String> first(Pattern pattern, String text) {
@@ -204,7 +207,7 @@ public final class StorageScanner {
             paths.values().stream()
                     .filter(path ->
                             paths.values().stream().noneMatch(other -> !other.equals(path) && path.startsWith(other)))
-                    .map(path -> new FoundView(Volume.SUBVOLUME + path, 0, "btrfs", "", ""))
+                    .map(path -> new FoundView(Volume.SUBVOLUME + path, 0, "btrfs", "", "", false))
                     .forEach(found::add);
         }
         return found;
@@ -245,7 +248,8 @@ public final class StorageScanner {
                         "zfs",
                         fields[2].toLowerCase(Locale.ROOT),
                         "a local pool cannot fail over, but a new dataset in it can; run: sfo cdp create GROUP/NAME --zfs "
-                                + fields[0] + "/NAME"));
+                                + fields[0] + "/NAME",
+                        false));
             } else if (!line.equals("no pools available")) {
                 throw new HostException("zpool list printed \"" + line + "\"; expected a name, a size and a health");
             }
@@ -263,7 +267,8 @@ public final class StorageScanner {
                     record.volume().bytes(),
                     record.volume().fileSystem().name().toLowerCase(Locale.ROOT),
                     (record.role() + ", " + record.sync()).toLowerCase(Locale.ROOT),
-                    ""));
+                    "",
+                    record.sync() == MirrorState.Sync.NEW));
         }
         return found;
     }

@@ -71,31 +71,35 @@ class StorageScannerTest {
         assertThat(found).extracting(StorageView::kind).containsExactly("drbd:", "mirror:", "zpool:");
         assertThat(of("drbd:", found).found())
                 .containsExactly(
-                        new FoundView("drbd:web-1", 65496 << 10, "", "Secondary, UpToDate, Connected", ""),
+                        new FoundView("drbd:web-1", 65496 << 10, "", "Secondary, UpToDate, Connected", "", false),
                         new FoundView(
                                 "drbd:web-2",
                                 1 << 20,
                                 "",
                                 "Primary, UpToDate, StandAlone",
-                                "the resource is in use on this appliance; unmount it, then run: drbdadm secondary web-2"),
+                                "the resource is in use on this appliance; unmount it, then run: drbdadm secondary web-2",
+                                false),
                         new FoundView(
                                 "drbd:web-3",
                                 1 << 20,
                                 "",
                                 "Secondary, UpToDate, StandAlone",
-                                "the resource has several volumes; expected exactly one"),
+                                "the resource has several volumes; expected exactly one",
+                                false),
                         new FoundView(
                                 "drbd:web-4",
                                 0,
                                 "",
                                 "down",
-                                "the resource is down, so its size is unknown; run: drbdadm up web-4"),
+                                "the resource is down, so its size is unknown; run: drbdadm up web-4",
+                                false),
                         new FoundView(
                                 "drbd:web-5",
                                 1 << 20,
                                 "",
                                 "Secondary, UpToDate, StandAlone",
-                                "the replicas are out of sync or disconnected; run: drbdadm adjust web-5"));
+                                "the replicas are out of sync or disconnected; run: drbdadm adjust web-5",
+                                false));
         assertThat(of("zpool:", found).found())
                 .extracting(FoundView::name, FoundView::bytes, FoundView::state)
                 .containsExactly(tuple("zpool:tank", 3L << 29, "online"));
@@ -132,7 +136,7 @@ class StorageScannerTest {
         Path records = folder.resolve("mirrors").resolve("g1");
         new RecordFile("g1", "tank", records).save(MirrorRecord.fresh("g1", volume));
         assertThat(of("mirror:", found("", call())).found())
-                .containsExactly(new FoundView("mirror:g1/tank", 16 << 20, "xfs", "idle, new", ""));
+                .containsExactly(new FoundView("mirror:g1/tank", 16 << 20, "xfs", "idle, new", "", true));
         Files.writeString(records.resolve("tank.json"), "{");
         assertThat(of("mirror:", found("", call())).trouble()).contains("the record of volume tank");
     }

@@ -399,8 +399,15 @@ public final class Views {
      * @param fileSystem empty if there is none, or it is unknown
      * @param state a description for the operator
      * @param against why it cannot become a volume, with the remedy; empty if it can
+     * @param blank whether it is a replica of the built-in mirror that has never held data
      */
-    public record FoundView(String name, long bytes, String fileSystem, String state, String against) {}
+    public record FoundView(
+            String name,
+            long bytes,
+            String fileSystem,
+            String state,
+            String against,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean blank) {}
 
     /**
      * Whether discovered storage belongs to a group, or can be added to it.

@@ -149,15 +149,17 @@ public record AutoService(
                             + " and do not support --tier, --path or --delete");
         }
         if (retention.equals(Retention.NONE) ? kind == Kind.SNAP : kind != Kind.SNAP && !streams) {
-            throw new Invalid(
-                    "retention of " + name,
+            throw Invalid.of(
+                    "retention",
+                    name,
                     retention.count(),
                     "--keep or --keep-days for a --snap service; they are optional for a --sync to zfs:// or btrfs://"
                             + " and not allowed otherwise");
         }
         if ((kind == Kind.TIER) == selection.equals(Selection.NONE)) {
-            throw new Invalid(
-                    "file selection of " + name,
+            throw Invalid.of(
+                    "file selection",
+                    name,
                     selection.pattern(),
                     "--older-than, --larger-than or --pattern for a --tier service; they are not allowed otherwise");
         }

@@ -23,8 +23,7 @@ public enum Durability {
         return Optional.ofNullable(share.options().get(OPTION)).map(value -> switch (value) {
             case "strict" -> STRICT;
             case "client" -> CLIENT;
-            default ->
-                throw new Invalid("durability of share " + share.name(), value, "strict, client or " + INHERITED);
+            default -> throw Invalid.of("durability", "share " + share.name(), value, "strict, client or " + INHERITED);
         });
     }
 

@@ -29,6 +29,12 @@ public final class Invalid extends IllegalArgumentException {
                 reasons);
     }
 
+    /** Returns the error for a property of a named object. The {@link Problem}'s subject is the property alone. */
+    public static Invalid of(String what, String owner, Object value, String expected) {
+        String message = what + " of " + owner + " \"" + value + "\": expected " + expected;
+        return new Invalid(new Problem(what, String.valueOf(value), message), expected, List.of());
+    }
+
     /** Returns the error for an option whose value is missing or must not be shown. */
     public static Invalid option(String option, String message) {
         return new Invalid(new Problem(option, "", message), message, List.of());

@@ -62,8 +62,9 @@ public record IscsiTarget(
         chapUser.ifPresent(IscsiTarget::user);
         everyone &= initiators.isEmpty() && clients.isEmpty() && chapUser.isEmpty();
         if (!initiators.isEmpty() && !clients.isEmpty()) {
-            throw new Invalid(
-                    "clients of target " + name,
+            throw Invalid.of(
+                    "clients",
+                    "target " + name,
                     String.join(", ", clients),
                     "initiator names or client addresses, not both; clear one list with --every-initiator or --everyone");
         }

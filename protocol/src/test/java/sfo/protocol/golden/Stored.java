@@ -303,7 +303,7 @@ public final class Stored {
     }
 
     private static Views.SurveyView surveyOfDisks() {
-        Views.FoundView web = new Views.FoundView("drbd:web-1", 1L << 30, "ext4", "Secondary, UpToDate", "");
+        Views.FoundView web = new Views.FoundView("drbd:web-1", 1L << 30, "ext4", "Secondary, UpToDate", "", false);
         return new Views.SurveyView(
                 "b",
                 List.of(),

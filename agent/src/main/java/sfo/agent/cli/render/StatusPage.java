@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.readiness.FailoverOutlook;
@@ -36,7 +35,6 @@ public record StatusPage(
         Instant now) {
     private static final Predicate<Reason> OUTAGES =
             ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE);
-    private static final Pattern CLAIM_ID = Pattern.compile("\\b(\\d+-[\\w.-]+)-[0-9a-f]{8}\\b");
     private static final int NAMES_SHOWN = 8;
 
     public String text(int width) {
@@ -106,11 +104,7 @@ public record StatusPage(
         Table table = new Table("  ").row("Active", active(group));
         group.operation().ifPresent(saga -> table.row("Operation", Render.operation(saga, now)));
         if (!group.waiting().isEmpty()) {
-            table.row(
-                    "Waiting",
-                    verbose
-                            ? group.waiting()
-                            : CLAIM_ID.matcher(group.waiting()).replaceAll("$1"));
+            table.row("Waiting", group.waiting());
         }
         if (definition.members().size() > 2 && !definition.mirroredVolumes().isEmpty()) {
             table.row("Standby", standby(group));

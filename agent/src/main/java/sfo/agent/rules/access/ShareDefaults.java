@@ -98,8 +98,8 @@ public final class ShareDefaults {
         Rights had = Rights.of(former);
         if (had.exist() && !Rights.of(share).exist()) {
             if (!had.isUnrestricted()) {
-                throw new Invalid(
-                        "rights of share " + share.name(), "", "at least one writer or reader, or '*' for all users");
+                throw Invalid.of(
+                        "rights", "share " + share.name(), "", "at least one writer or reader, or '*' for all users");
             }
             Map<String, String> options = new TreeMap<>(share.options());
             options.put(Rights.WRITE, Rights.ALL);

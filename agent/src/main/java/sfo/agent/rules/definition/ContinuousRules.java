@@ -24,8 +24,9 @@ final class ContinuousRules {
         List<String> overlapped = MixedShares.among(continuous, exports);
         for (Share share : continuous) {
             if (overlapped.contains(share.name())) {
-                throw new Invalid(
-                        "directory of continuous SMB share " + share.name(),
+                throw Invalid.of(
+                        "directory",
+                        "continuous SMB share " + share.name(),
                         share.volume() + ":" + share.directory(),
                         "one that does not overlap NFS export "
                                 + MixedShares.among(exports, List.of(share)).get(0)
@@ -43,14 +44,16 @@ final class ContinuousRules {
                     "an SMB share; NFS clients reclaim their open files without --continuous");
         }
         if (Durability.setOn(share).equals(Optional.of(Durability.CLIENT))) {
-            throw new Invalid(
-                    "durability of continuous SMB share " + share.name(),
+            throw Invalid.of(
+                    "durability",
+                    "continuous SMB share " + share.name(),
                     Durability.CLIENT.word(),
                     "strict, because its clients would not notice that a failover lost their writes; use --durability strict or --no-continuous");
         }
         ContinuousShares.conflictingOption(share).ifPresent(key -> {
-            throw new Invalid(
-                    "option of continuous SMB share " + share.name(),
+            throw Invalid.of(
+                    "option",
+                    "continuous SMB share " + share.name(),
                     key + "=" + share.options().get(key),
                     "none that disables persistent handles; leave it out, or remove it with the argument --option \""
                             + key + "=\" of sfo share set");

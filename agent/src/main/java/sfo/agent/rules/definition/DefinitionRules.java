@@ -335,8 +335,9 @@ public final class DefinitionRules {
             if (volume.common().isPresent()
                     && volume.managedDrbd().isEmpty()
                     && c.backing().containsKey(volume.name())) {
-                throw new Invalid(
-                        "backing of " + volume.name(),
+                throw Invalid.of(
+                        "backing",
+                        volume.name(),
                         c.backing().get(volume.name()),
                         "no value, because the volume is on " + volume.common().get() + " on every member");
             }

@@ -29,8 +29,7 @@ public final class ExistingDataRules {
         // Refuse if the peer has a leftover replica with the same name. It would be mistaken for this volume's replica,
         // and a failover could promote its unrelated data.
         boolean leftOver = mirrors.get().found().stream()
-                .anyMatch(found -> found.name().equals(StorageView.MIRROR + group + "/" + volume)
-                        && !found.state().endsWith(", new"));
+                .anyMatch(found -> found.name().equals(StorageView.MIRROR + group + "/" + volume) && !found.blank());
         return leftOver
                 ? blocks(
                         ReasonCode.BACKING_UNUSABLE,

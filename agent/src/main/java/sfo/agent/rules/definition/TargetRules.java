@@ -83,8 +83,9 @@ public final class TargetRules {
                             + " from the group's first target on: sfo group set " + d.name() + " --kernel iscsi");
         }
         if (!target.clients().isEmpty() && d.byKernel().contains(KernelServer.ISCSI)) {
-            throw new Invalid(
-                    "clients of target " + target.name(),
+            throw Invalid.of(
+                    "clients",
+                    "target " + target.name(),
                     String.join(", ", target.clients()),
                     "initiator names instead: group " + d.name()
                             + " uses the kernel's iSCSI target, which cannot restrict access by address");

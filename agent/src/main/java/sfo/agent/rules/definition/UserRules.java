@@ -105,8 +105,8 @@ public final class UserRules {
             throw new Invalid(what, name, "another name; this one is reserved for the files of shares");
         }
         if (id.equals(Optional.of(SHARES_GID))) {
-            throw new Invalid(
-                    "ID of " + what + " " + name, SHARES_GID, "another ID; this one is reserved for " + SHARES_GROUP);
+            throw Invalid.of(
+                    "ID", what + " " + name, SHARES_GID, "another ID; this one is reserved for " + SHARES_GROUP);
         }
     }
 
@@ -151,8 +151,8 @@ public final class UserRules {
             all.add(new GroupUser(user.name(), user.uid(), user.primaryGroup(), groups, List.of()));
             Optional<Long> existing = gid(GroupUser.name("Unix group", name), here, all);
             if (given.isPresent() && existing.isPresent() && !given.equals(existing)) {
-                throw new Invalid(
-                        "ID of Unix group " + name, given.get(), existing.get() + ", the ID that it already has");
+                throw Invalid.of(
+                        "ID", "Unix group " + name, given.get(), existing.get() + ", the ID that it already has");
             }
             needUnreserved("Unix group", name, existing.or(() -> given));
             groups.put(name, existing.or(() -> given).orElseGet(() -> unusedId(here, all)));

@@ -86,7 +86,7 @@ class StatusPageTest {
 
     @Test
     void internalsAppearOnlyWhenVerbose() {
-        Views.StatusView status = status("b", Sync.LOST, "claim " + CLAIM.tag() + " is unconfirmed");
+        Views.StatusView status = status("b", Sync.LOST, "for a member to confirm the claim");
         assertThat(text(status)).doesNotContain("32e864eb", "ea947015", "akka://");
         assertThat(new StatusPage(status, BACKUPS, List.of(), true, NOW).text(80))
                 .contains(EXPORT, CLAIM.tag(), "akka://");

@@ -33,7 +33,7 @@ class DiscoveryRulesTest {
             Sample.with(List.of(), List.of(WEB_1, Sample.volume("docs")), List.of());
 
     private static FoundView found(String name) {
-        return new FoundView(name, 1L << 30, "", "", name.endsWith("busy") ? "it is in use" : "");
+        return new FoundView(name, 1L << 30, "", "", name.endsWith("busy") ? "it is in use" : "", false);
     }
 
     private static StorageView storage(String kind, String... names) {

@@ -12,9 +12,9 @@ import sfo.protocol.model.Feature;
 import sfo.protocol.model.Reason;
 
 class ExistingDataRulesTest {
-    private static Optional<Reason> against(String replica, String state) {
+    private static Optional<Reason> against(String replica, boolean blank) {
         StorageView mirrors = new StorageView(
-                StorageView.MIRROR, List.of(new FoundView(StorageView.MIRROR + replica, 1, "ext4", state, "")), "");
+                StorageView.MIRROR, List.of(new FoundView(StorageView.MIRROR + replica, 1, "ext4", "", "", blank)), "");
         SurveyView survey = new SurveyView(
                 "b",
                 List.of(),
@@ -30,8 +30,8 @@ class ExistingDataRulesTest {
 
     @Test
     void aReplicaOfAnEarlierVolumeIsRefusedUnlessItIsEmpty() {
-        assertThat(against("g1/tank", "idle, new")).isEmpty();
-        assertThat(against("g1/tank", "secondary, lost").map(Reason::text))
+        assertThat(against("g1/tank", true)).isEmpty();
+        assertThat(against("g1/tank", false).map(Reason::text))
                 .contains("b still has data of an earlier volume g1/tank");
     }
 
