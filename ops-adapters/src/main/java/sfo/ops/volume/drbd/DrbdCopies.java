@@ -14,8 +14,8 @@ import sfo.ops.volume.Comparison.LocalCopy;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.drbd.kernel.DrbdLayer;
 import sfo.ops.volume.drbd.kernel.DrbdLayer.Use;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
@@ -26,7 +26,7 @@ import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 
 /** The copies of a managed volume that drills and jobs take, from snapshots of its {@link DrbdLayer}. */
-record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, DrbdResource kernel, DrbdDisk local) {
+record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, Drbdadm drbdadm, DrbdDisk local) {
 
     /** @param served whether to copy the primary, whose file system is frozen meanwhile. Otherwise the replica is copied */
     PointInTimeCopy pointInTime(Volume volume, boolean served, Path scratch, Path run) {
@@ -93,11 +93,7 @@ record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, DrbdResource kern
     Optional<LocalCopy> localCopy(Volume volume) throws HostException {
         Optional<Path> disk = local.backing(volume);
         // A primary without its disk is served from the replica, so its own copy is stale.
-        if (disk.isEmpty()
-                || file.record().isEmpty()
-                || kernel.reported()
-                        .filter(now -> now.isPrimary() && !now.isConsistent())
-                        .isPresent()) {
+        if (disk.isEmpty() || file.record().isEmpty() || drbdadm.was(now -> now.isPrimary() && !now.isConsistent())) {
             return Optional.empty();
         }
         return Optional.of(
@@ -118,7 +114,7 @@ record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, DrbdResource kern
     }
 
     private Path ofReplica(Volume volume, Path store, Call call) throws HostException {
-        if (kernel.status(volume, call).filter(DrbdStatus::hasEveryWrite).isEmpty()) {
+        if (drbdadm.status(volume, call).filter(DrbdStatus::hasEveryWrite).isEmpty()) {
             throw new HostException("the replica of volume " + volume.name() + " is not up to date");
         }
         return local.layer(volume).take(Use.DRILL, sizeOf(volume), store, call);

@@ -3,13 +3,14 @@ package sfo.ops.volume.drbd;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.ResyncGate;
 import sfo.ops.volume.drbd.commands.DrbdHost;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.kernel.DrbdBitmap;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.Gating;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.state.Marker;
@@ -18,25 +19,16 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.ResyncProgress;
 
 /** The gate that {@link Gating} closes. */
-final class DrbdGate implements ResyncGate {
+record DrbdGate(
+        VolumeLock lock,
+        RecordFile file,
+        Drbdadm drbdadm,
+        DrbdDisk local,
+        DrbdHost host,
+        AtomicReference<ResyncProgress> progress)
+        implements ResyncGate {
+    static final ResyncProgress NOT_BEGUN = ResyncProgress.comparing(0, 0);
     private static final Duration LIMIT = Duration.ofSeconds(30);
-    private static final ResyncProgress NOT_BEGUN = ResyncProgress.comparing(0, 0);
-
-    private final VolumeLock lock;
-    private final RecordFile file;
-    private final DrbdResource kernel;
-    private final DrbdDisk local;
-    private final DrbdHost host;
-
-    private volatile ResyncProgress progress = NOT_BEGUN;
-
-    DrbdGate(VolumeLock lock, RecordFile file, DrbdResource kernel, DrbdDisk local, DrbdHost host) {
-        this.lock = lock;
-        this.file = file;
-        this.kernel = kernel;
-        this.local = local;
-        this.host = host;
-    }
 
     @Override
     public Marks marks() throws HostException {
@@ -47,9 +39,8 @@ final class DrbdGate implements ResyncGate {
     }
 
     private boolean holds() {
-        return kernel.reported()
-                .filter(now -> Gating.holds(now, file.marker(Marker.UNSCREENED).isSet()))
-                .isPresent();
+        return drbdadm.was(
+                now -> Gating.holds(now, file.marker(Marker.UNSCREENED).isSet()));
     }
 
     @Override
@@ -59,18 +50,18 @@ final class DrbdGate implements ResyncGate {
 
     @Override
     public void report(ResyncProgress now) {
-        progress = now;
+        progress.set(now);
     }
 
     @Override
     public void open() throws HostException {
         lock.run(() -> {
             host.apply(file.need().volume(), Gating.OPEN, Call.within(LIMIT));
-            progress = NOT_BEGUN;
+            progress.set(NOT_BEGUN);
         });
     }
 
     MirrorState describe(MirrorState state) {
-        return holds() ? state.withResync(Optional.of(progress)) : state;
+        return holds() ? state.withResync(Optional.of(progress.get())) : state;
     }
 }

@@ -15,7 +15,7 @@ import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.disk.DriverRecovery;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdResource;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
@@ -30,7 +30,7 @@ final class DrbdHealth implements VolumeHealth {
      */
     private static final Duration DETACHED_FOR_GOOD = Duration.ofSeconds(10);
 
-    private final DrbdResource kernel;
+    private final Drbdadm drbdadm;
     private final DrbdDisk local;
     private final DiskErrors errors;
     private final DrbdOperations operations;
@@ -43,13 +43,13 @@ final class DrbdHealth implements VolumeHealth {
     /** @param device diagnoses DRBD's own device */
     DrbdHealth(
             Exec exec,
-            DrbdResource kernel,
+            Drbdadm drbdadm,
             DrbdDisk local,
             DiskErrors errors,
             DrbdOperations operations,
             Volume volume,
             VolumeHealth device) {
-        this.kernel = kernel;
+        this.drbdadm = drbdadm;
         this.local = local;
         this.errors = errors;
         this.operations = operations;
@@ -60,7 +60,7 @@ final class DrbdHealth implements VolumeHealth {
 
     @Override
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
-        Optional<DrbdStatus> now = kernel.reported();
+        Optional<DrbdStatus> now = drbdadm.reported();
         Optional<Fault> earlier = now.flatMap(status -> earlierErrors(status, System.nanoTime()));
         return current(now, symptom, call).or(() -> earlier);
     }
@@ -128,9 +128,7 @@ final class DrbdHealth implements VolumeHealth {
 
     @Override
     public boolean waitsForReplica() {
-        return kernel.reported()
-                .filter(status -> status.frozen() || !status.quorum())
-                .isPresent();
+        return drbdadm.was(status -> status.frozen() || !status.quorum());
     }
 
     /**
@@ -144,10 +142,7 @@ final class DrbdHealth implements VolumeHealth {
     @Override
     public boolean cutOff(Call original) throws HostException {
         Duration limit = original.left();
-        boolean hung = kernel.reported()
-                        .filter(now -> now.isPrimary() && (now.isEqual() || now.frozen()))
-                        .isPresent()
-                && outlastsDriver(limit);
+        boolean hung = drbdadm.was(now -> now.isPrimary() && (now.isEqual() || now.frozen())) && outlastsDriver(limit);
         boolean waits = operations.cutOff(volume, hung, Call.of(original.tag(), limit));
         while (waits && isHung(Call.within(limit))) {
             Poll.every(Duration.ofSeconds(1)).pause();

@@ -4,11 +4,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BiConsumer;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +20,7 @@ import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
-import sfo.ops.volume.Mirror;
+import sfo.ops.volume.Mirror.OtherSide;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.ResyncGate;
@@ -38,13 +35,11 @@ import sfo.ops.volume.drbd.commands.DrbdOlderCopy;
 import sfo.ops.volume.drbd.commands.DrbdProtection;
 import sfo.ops.volume.drbd.commands.DrbdTunnel;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdNodeId;
 import sfo.ops.volume.drbd.facts.DrbdObserver;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.facts.HoldMemory;
 import sfo.ops.volume.drbd.facts.Invitation;
-import sfo.ops.volume.drbd.facts.OlderCopyFiles;
 import sfo.ops.volume.drbd.facts.VerifyMemory;
+import sfo.ops.volume.drbd.kernel.Attempt;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.kernel.WireGuardDevice;
@@ -55,11 +50,12 @@ import sfo.ops.volume.drbd.provisioning.DrbdSurvey;
 import sfo.ops.volume.drbd.rules.Confirmation;
 import sfo.ops.volume.drbd.rules.Distrust;
 import sfo.ops.volume.drbd.rules.PrimaryRules;
+import sfo.ops.volume.drbd.rules.WriteRelease;
+import sfo.ops.volume.engine.EngineMirror;
 import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.snapshot.Snapshots;
-import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.control.ExistingData;
@@ -77,7 +73,7 @@ import sfo.protocol.plan.Resource;
  * queries that state and connects a resource only to the primary that holds the claim. It never chooses between two
  * diverged replicas.
  */
-public final class DrbdMirror implements Mirror, AutoCloseable {
+public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdMirror.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(5);
 
@@ -88,29 +84,31 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     private static final Duration EXCHANGE_INTERVAL = Duration.ofSeconds(1);
 
     /** The objects that answer the requests about one volume. None of them knows this record. */
-    private record Parts(
+    record Parts(
             VolumeLock lock,
             RecordFile file,
             Drbdadm drbdadm,
             DrbdDisk local,
+            HoldMemory holds,
+            DrbdHost host,
             DrbdLifecycle lifecycle,
             DrbdProtection protection,
             DrbdProvisioning provisioning,
             DrbdExistingVolumes existing,
             DrbdGrowth growth,
             DrbdGate gate,
+            DrbdUpkeep upkeep,
             DrbdInspection inspection,
             DrbdOperations operations,
             DrbdVerification verification,
             DrbdCopies copies,
-            BiFunction<Volume, VolumeHealth, VolumeHealth> health) {}
+            BiFunction<Volume, VolumeHealth, VolumeHealth> health)
+            implements Lockable {}
 
     private final DrbdFiles files;
     private final String address;
     private final Exec exec;
     private final DrbdWatcher watcher;
-    private final Map<String, Parts> volumes = new ConcurrentHashMap<>();
-    private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
 
     /** @param address this appliance's address, for display */
     public DrbdMirror(DrbdFiles files, String address, Exec exec) {
@@ -118,107 +116,64 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         this.address = address;
         this.exec = exec;
         watcher = new DrbdWatcher(exec);
-        try {
-            RecordFile.all(files.data()).forEach(this::recover);
-        } catch (HostException e) {
-            LOG.warn("Cannot monitor the DRBD volumes of this appliance: {}", e.getMessage());
-        }
+        Attempt.run(
+                "monitor the DRBD volumes of this appliance",
+                () -> RecordFile.all(files.data()).forEach(this::recover));
         watcher.start();
     }
 
     private void recover(RecordFile file) {
-        try {
-            of(file.group, file.volume).lifecycle.recover();
-        } catch (HostException e) {
-            LOG.warn("Cannot configure DRBD for {}/{}: {}", file.group, file.volume, e.getMessage());
-        }
+        Attempt.run(
+                "configure DRBD for " + file.group + "/" + file.volume, of(file.group, file.volume).lifecycle::recover);
     }
 
-    private Parts of(String group, Volume volume) {
-        return of(group, volume.name());
-    }
-
-    private Parts of(String group, String volume) {
-        return volumes.computeIfAbsent(group + "/" + volume, _ -> assemble(group, volume));
-    }
-
-    /** Each object gets only objects that were made before it. */
-    private Parts assemble(String group, String name) {
+    @Override
+    protected Parts assemble(String group, String name) {
         var lock = new VolumeLock();
         var file = new RecordFile(group, name, imageDirectory(group));
-        var keeping =
-                new MarkerFile(file.sibling("keep"), "The creation of this volume from existing data is unfinished.");
         var errors = new DiskErrors(exec, file.sibling("disk-errors"));
-        var drbdadm = new Drbdadm(exec);
+        var drbdadm = new Drbdadm(exec, files.driver());
 
-        var kernel = new DrbdResource(exec, drbdadm, files.driver());
-        var local = new DrbdDisk(exec, drbdadm, kernel, files, file, DiskIdFile.of(files.data(), group, name));
-        var nodeId = new DrbdNodeId(exec, files, local, file.sibling("node-id"));
+        var local = new DrbdDisk(exec, drbdadm, files, file, DiskIdFile.of(files.data(), group, name));
         var invitation = new Invitation();
         var holds = new HoldMemory();
         var verifications = new VerifyMemory();
-        var olderFiles = new OlderCopyFiles(file, local);
-        var observer = new DrbdObserver(file, kernel, local, invitation, olderFiles);
+        var observer = new DrbdObserver(file, drbdadm, local, invitation);
 
-        var link = new DrbdLink(exec, drbdadm, files, file, kernel, local, nodeId, invitation, holds);
+        var link = new DrbdLink(exec, drbdadm, files, file, local, invitation, holds);
         var hold = new DrbdHold(drbdadm, files, local, link, holds);
-        var tunnel = new DrbdTunnel(exec, files, group, kernel, link);
-        var older = new DrbdOlderCopy(drbdadm, file, kernel, local, olderFiles);
+        var tunnel = new DrbdTunnel(exec, files, group, drbdadm, link);
+        var older = new DrbdOlderCopy(drbdadm, file, local);
         var changes = new ChangeDetector(exec, file, file.folder());
-        var protection = new DrbdProtection(drbdadm, files.self(), file, kernel, local, link, verifications, changes);
-        var lifecycle = new DrbdLifecycle(
-                exec, drbdadm, file, kernel, local, nodeId, invitation, holds, errors, link, protection, older);
+        var protection = new DrbdProtection(drbdadm, files.self(), file, local, link, verifications, changes);
+        var lifecycle =
+                new DrbdLifecycle(exec, drbdadm, file, local, invitation, holds, errors, link, protection, older);
+        var copies = new SplitBrainCopies();
         var host = new DrbdHost(
-                exec,
-                drbdadm,
-                file,
-                kernel,
-                local,
-                observer,
-                link,
-                hold,
-                tunnel,
-                older,
-                protection,
-                lifecycle,
-                new SplitBrainCopies());
+                exec, drbdadm, lock, file, local, observer, link, hold, tunnel, older, protection, lifecycle, copies);
 
         var provisioning = new DrbdProvisioning(
-                exec,
+                exec, drbdadm, files, file, local, errors, link, tunnel, older, protection, lifecycle);
+        var gate = new DrbdGate(lock, file, drbdadm, local, host, new AtomicReference<>(DrbdGate.NOT_BEGUN));
+        var upkeep = new DrbdUpkeep(
                 drbdadm,
                 files,
                 file,
-                keeping,
-                kernel,
-                local,
-                nodeId,
-                errors,
-                link,
-                tunnel,
-                older,
-                protection,
-                lifecycle);
-        var gate = new DrbdGate(lock, file, kernel, local, host);
-        var report = new DrbdReport(
-                drbdadm, files, file, kernel, local, holds, verifications, olderFiles, tunnel, protection, gate);
-        var inspection = new DrbdInspection(
-                drbdadm,
-                files,
-                file,
-                kernel,
                 local,
                 observer,
                 invitation,
                 holds,
                 verifications,
-                olderFiles,
+                older,
                 link,
                 hold,
+                tunnel,
                 protection,
                 host,
-                report);
+                gate);
+        var inspection = new DrbdInspection(drbdadm, file, upkeep);
         var operations = new DrbdOperations(
-                files, lock, file, kernel, observer, nodeId, invitation, holds, hold, tunnel, host, inspection);
+                files, lock, file, drbdadm, local, observer, invitation, holds, hold, tunnel, host, upkeep);
         watcher.add(file.sibling("json"), told -> {
             boolean changed;
             lock.lock();
@@ -228,7 +183,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 lock.unlock();
             }
             if (changed) {
-                listeners.forEach(listener -> listener.accept(group, name));
+                announce(group, name);
             }
         });
         return new Parts(
@@ -236,29 +191,23 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 file,
                 drbdadm,
                 local,
+                holds,
+                host,
                 lifecycle,
                 protection,
                 provisioning,
-                new DrbdExistingVolumes(file, keeping, local, lifecycle, provisioning),
-                new DrbdGrowth(exec, drbdadm, lock, kernel, local, link, provisioning),
+                new DrbdExistingVolumes(file, local, lifecycle, provisioning),
+                new DrbdGrowth(exec, drbdadm, lock, local, link, provisioning),
                 gate,
+                upkeep,
                 inspection,
                 operations,
-                new DrbdVerification(lock, file, kernel, verifications, host, inspection),
-                new DrbdCopies(exec, lock, file, kernel, local),
-                (volume, device) -> new DrbdHealth(exec, kernel, local, errors, operations, volume, device));
+                new DrbdVerification(lock, file, drbdadm, verifications, host, inspection),
+                new DrbdCopies(exec, lock, file, drbdadm, local),
+                (volume, device) -> new DrbdHealth(exec, drbdadm, local, errors, operations, volume, device));
     }
 
-    private interface Work {
-        void on(Parts parts) throws HostException;
-    }
-
-    private void locked(String group, Volume volume, Work work) throws HostException {
-        Parts parts = of(group, volume);
-        parts.lock.run(() -> work.on(parts));
-    }
-
-    private void ifManaged(String group, Volume volume, Work work) throws HostException {
+    private void ifManaged(String group, Volume volume, Work<Parts> work) throws HostException {
         if (volume.managedDrbd().isPresent()) {
             locked(group, volume, work);
         }
@@ -274,8 +223,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             @Override
             public ExistingData inspect(String group, String volume, Path device, Claim claim, Call call)
                     throws HostException {
-                Parts parts = of(group, volume);
-                Optional<ExistingData> resumed = parts.lock.get(() -> parts.existing.resumed(device, call));
+                Optional<ExistingData> resumed = ask(group, volume, parts -> parts.existing.resumed(device, call));
                 return resumed.isPresent() ? resumed.get() : devices.inspect(group, volume, device, claim, call);
             }
 
@@ -417,7 +365,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public Adapter<Resource.PrimaryVolume> primary() {
-        return new DrbdPrimary(resource -> of(resource.group(), resource.volume()).operations);
+        return promoting(DrbdMirror::lacks, Parts::operations);
     }
 
     @Override
@@ -434,14 +382,12 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public MirrorState state(String group, Volume volume, Call call) throws HostException {
-        Parts parts = of(group, volume);
-        return parts.lock.get(() -> parts.inspection.state(volume, watcher::hasUnseenEvent, call));
+        return ask(group, volume.name(), parts -> parts.inspection.state(volume, watcher::hasUnseenEvent, call));
     }
 
     @Override
     public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
-        Parts parts = of(group, volume);
-        return parts.lock.get(() -> parts.inspection.findings(volume, call));
+        return ask(group, volume.name(), parts -> parts.upkeep.findings(volume, parts.inspection::repeat, call));
     }
 
     @Override
@@ -495,13 +441,13 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
-        of(group, volume).operations.apply(volume, new Distrust(ahead), call);
+        of(group, volume).host.apply(volume, new Distrust(ahead), call);
     }
 
     /** Only updates the record. DRBD reconnects by itself, and copies what was written meanwhile. */
     @Override
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
-        locked(group, volume, parts -> parts.inspection.examine(call));
+        locked(group, volume, parts -> parts.upkeep.examine(call));
     }
 
     @Override
@@ -520,7 +466,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     @Override
     public void serves(String group, Volume volume, Call call) throws HostException {
         locked(group, volume, parts -> {
-            parts.operations.serves(volume, call);
+            parts.file.need();
+            parts.host.applyKnown(volume, PrimaryRules.SERVED, call);
             parts.existing.onServed();
         });
     }
@@ -532,13 +479,19 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {
-        of(group, volume).operations.wantHold(hold);
+        locked(group, volume, parts -> {
+            parts.holds.want(hold);
+            parts.inspection.withdrawOffer();
+        });
     }
 
     @Override
     public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
             throws HostException {
-        of(group, volume).operations.releaseWrites(link, discardable, call);
+        locked(
+                group,
+                volume,
+                parts -> parts.host.apply(parts.file.need().volume(), new WriteRelease(link, discardable), call));
     }
 
     @Override
@@ -554,17 +507,12 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public void distrust(String group, Volume volume, Call call) throws HostException {
-        of(group, volume).operations.apply(volume, PrimaryRules.DISTRUST, call);
+        of(group, volume).host.apply(volume, PrimaryRules.DISTRUST, call);
     }
 
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
         return of(group, volume).copies.sums(volume, first, count, call);
-    }
-
-    @Override
-    public void watch(BiConsumer<String, String> listener) {
-        listeners.add(listener);
     }
 
     /** Stops monitoring. The DRBD resources keep running. */

@@ -11,20 +11,21 @@ import sfo.ops.volume.drbd.commands.DrbdHold;
 import sfo.ops.volume.drbd.commands.DrbdHost;
 import sfo.ops.volume.drbd.commands.DrbdHost.Peer;
 import sfo.ops.volume.drbd.commands.DrbdTunnel;
-import sfo.ops.volume.drbd.facts.DrbdNodeId;
+import sfo.ops.volume.drbd.facts.DrbdDisk;
 import sfo.ops.volume.drbd.facts.DrbdObserver;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.facts.HoldMemory;
 import sfo.ops.volume.drbd.facts.Invitation;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.Demotion;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.Linking;
 import sfo.ops.volume.drbd.rules.Opening;
 import sfo.ops.volume.drbd.rules.PrimaryRules;
+import sfo.ops.volume.drbd.rules.Promotion;
 import sfo.ops.volume.drbd.rules.Rule;
-import sfo.ops.volume.drbd.rules.WriteRelease;
+import sfo.ops.volume.engine.EngineMirror;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
@@ -35,25 +36,23 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /** The agent's requests about one volume's role and link. Each gathers the facts, and runs a rule. */
 record DrbdOperations(
         DrbdFiles files,
         VolumeLock lock,
         RecordFile file,
-        DrbdResource kernel,
+        Drbdadm drbdadm,
+        DrbdDisk local,
         DrbdObserver observer,
-        DrbdNodeId nodeId,
         Invitation invitation,
         HoldMemory holds,
         DrbdHold hold,
         DrbdTunnel tunnel,
         DrbdHost host,
-        DrbdInspection inspection) {
-
-    void apply(Volume volume, Rule rule, Call call) throws HostException {
-        lock.run(() -> host.apply(volume, rule, call));
-    }
+        DrbdUpkeep upkeep)
+        implements EngineMirror.Promoter {
 
     void applyUnder(Claim claim, Volume volume, Rule rule, Call call) throws HostException {
         lock.run(() -> {
@@ -62,51 +61,42 @@ record DrbdOperations(
         });
     }
 
-    Facts inspectRole(Volume volume, Call call) throws HostException {
-        return lock.get(() -> {
-            Optional<MirrorRecord> record = file.record();
-            if (record.isEmpty()) {
-                return Facts.NOTHING;
-            }
-            String serving = isPrimary(volume, call) ? "yes" : "no";
-            return record.get().role() == Role.PRIMARY
-                    ? Facts.of(
-                            "role", "primary", "claim", Json.text(record.get().claim()), "serving", serving)
-                    : Facts.of("role", "replica");
-        });
+    @Override
+    public Facts inspect(Volume volume, Call call) throws HostException {
+        Optional<MirrorRecord> record = file.record();
+        if (record.isEmpty()) {
+            return Facts.NOTHING;
+        }
+        boolean serving = drbdadm.is(volume, DrbdStatus::isPrimary, call);
+        return record.get().role() == Role.PRIMARY
+                ? EngineMirror.Promoter.primary(record.get().claim(), serving)
+                : Facts.of("role", "replica");
     }
 
-    private boolean isPrimary(Volume volume, Call call) throws HostException {
-        return kernel.status(volume, call).filter(DrbdStatus::isPrimary).isPresent();
+    @Override
+    public void apply(PrimaryVolume resource, Call call) throws HostException {
+        applyUnder(resource.claim(), resource.volume(), new Promotion(resource.claim(), resource.lossAccepted()), call);
     }
 
-    void revertPromotion(Volume volume, Facts before, Call call) throws HostException {
-        lock.run(() -> {
-            if (file.record().filter(record -> record.role() == Role.PRIMARY).isEmpty()) {
-                return;
-            }
-            boolean served = before.get("served").equals("yes");
-            boolean stays = before.get("role").equals("primary") && !served;
-            if (stays) {
-                host.apply(
-                        observer.stored(volume),
-                        PrimaryRules.restoreClaim(Json.read(before.get("claim"), Claim.class)),
-                        call);
-            }
-            if (!stays || !before.get("serving").equals("yes")) {
-                host.apply(volume, new Demotion(stays, served), call);
-            }
-        });
-    }
-
-    void serves(Volume volume, Call call) throws HostException {
-        lock.run(() -> host.apply(observer.stored(volume), PrimaryRules.SERVED, call));
+    @Override
+    public void revert(Volume volume, Facts before, Call call) throws HostException {
+        if (file.record().filter(record -> record.role() == Role.PRIMARY).isEmpty()) {
+            return;
+        }
+        boolean served = before.get("served").equals("yes");
+        boolean stays = before.get("role").equals("primary") && !served;
+        if (stays) {
+            host.applyKnown(volume, PrimaryRules.restoreClaim(Json.read(before.get("claim"), Claim.class)), call);
+        }
+        if (!stays || !before.get("serving").equals("yes")) {
+            host.apply(volume, new Demotion(stays, served), call);
+        }
     }
 
     void shutDown(Volume volume, Call call) throws HostException {
         lock.run(() -> {
-            if (isPrimary(volume, call)) {
-                inspection.examine(call);
+            if (drbdadm.is(volume, DrbdStatus::isPrimary, call)) {
+                upkeep.examine(call);
                 host.apply(volume, PrimaryRules::shutDown, call);
             }
         });
@@ -115,7 +105,7 @@ record DrbdOperations(
     /** Returns whether the caller should wait for the hung disk. */
     boolean cutOff(Volume volume, boolean hung, Call call) throws HostException {
         return lock.get(() -> {
-            if (!isPrimary(volume, call)) {
+            if (!drbdadm.is(volume, DrbdStatus::isPrimary, call)) {
                 return false;
             }
             DrbdFacts facts = observer.facts(volume, Optional.empty(), call);
@@ -143,7 +133,7 @@ record DrbdOperations(
                     .session();
             invitation.onInvited(claim);
             String export = String.join("/", file.group, volume.name(), claim.tag(), session);
-            return new Target(volume.name(), address, volume.port(), export, key, nodeId.get(volume));
+            return new Target(volume.name(), address, volume.port(), export, key, local.nodeId(volume));
         });
     }
 
@@ -175,18 +165,7 @@ record DrbdOperations(
                 claim,
                 target,
                 equal,
-                !equal && target.nodeId().isPresent() && target.nodeId().equals(nodeId.get(volume)));
-    }
-
-    void wantHold(boolean wanted) throws HostException {
-        lock.run(() -> {
-            holds.want(wanted);
-            inspection.withdrawOffer();
-        });
-    }
-
-    void releaseWrites(String link, boolean discardable, Call call) throws HostException {
-        lock.run(() -> host.apply(file.need().volume(), new WriteRelease(link, discardable), call));
+                !equal && target.nodeId().isPresent() && target.nodeId().equals(local.nodeId(volume)));
     }
 
     void disconnect(Volume volume, Call call) throws HostException {
@@ -207,7 +186,7 @@ record DrbdOperations(
         if (holds.isArmed() && facts.is(DrbdStatus::frozen)) {
             return false;
         }
-        inspection.examine(call);
+        upkeep.examine(call);
         return true;
     }
 
@@ -220,12 +199,12 @@ record DrbdOperations(
             }
             host.apply(facts, PrimaryRules.PREPARE_TO_END, call);
             if (first.isEmpty()) {
-                host.apply(observer.stored(volume), PrimaryRules.END_LINK, call);
+                host.applyKnown(volume, PrimaryRules.END_LINK, call);
                 return;
             }
             hold.whilePaused(volume, call, () -> {
                 first.get().run();
-                host.apply(observer.stored(volume), PrimaryRules.END_LINK, call);
+                host.applyKnown(volume, PrimaryRules.END_LINK, call);
             });
         });
     }

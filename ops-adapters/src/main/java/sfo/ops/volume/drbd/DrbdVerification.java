@@ -6,8 +6,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Poll;
 import sfo.ops.volume.Comparison;
 import sfo.ops.volume.drbd.commands.DrbdHost;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.facts.VerifyMemory;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.PrimaryRules;
 import sfo.ops.volume.engine.VolumeLock;
@@ -22,7 +22,7 @@ import sfo.ops.volume.state.RecordFile;
 record DrbdVerification(
         VolumeLock lock,
         RecordFile file,
-        DrbdResource kernel,
+        Drbdadm drbdadm,
         VerifyMemory memory,
         DrbdHost host,
         DrbdInspection inspection)
@@ -52,7 +52,10 @@ record DrbdVerification(
 
     @Override
     public long held() {
-        return kernel.reported().filter(DrbdStatus::isPrimary).map(memory::held).orElse(0L);
+        return drbdadm.reported()
+                .filter(DrbdStatus::isPrimary)
+                .map(memory::held)
+                .orElse(0L);
     }
 
     @Override
@@ -76,7 +79,7 @@ record DrbdVerification(
 
     private DrbdStatus status(String link) throws HostException {
         boolean same = file.need().session().equals(link) && !memory.wasInterrupted();
-        return kernel.status(file.need().volume(), Call.within(COMMAND))
+        return drbdadm.status(file.need().volume(), Call.within(COMMAND))
                 .filter(now -> same && now.isPrimary() && now.isEqual())
                 .orElseThrow(() -> new HostException("the mirror of volume " + file.volume
                         + " was interrupted while the replicas were being compared; see: sfo cdp show " + file.volume));

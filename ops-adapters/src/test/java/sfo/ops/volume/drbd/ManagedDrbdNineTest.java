@@ -20,8 +20,8 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.drbd.commands.DrbdLink;
 import sfo.ops.volume.drbd.facts.DrbdFindings;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Claim;
@@ -163,9 +163,7 @@ class ManagedDrbdNineTest extends Sandbox {
         Internals.of(side, DrbdLink.class)
                 .discardOwnWrites(
                         volume,
-                        Internals.of(side, DrbdResource.class)
-                                .status(volume, call())
-                                .orElseThrow(),
+                        Internals.of(side, Drbdadm.class).status(volume, call()).orElseThrow(),
                         call());
         assertThat(String.join("\n", commands))
                 .containsSubsequence(

@@ -10,10 +10,9 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.IoCounters;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdNodeId;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.facts.HoldMemory;
 import sfo.ops.volume.drbd.facts.Invitation;
+import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.DrbdSettings;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
@@ -27,9 +26,7 @@ public record DrbdLifecycle(
         Exec exec,
         Drbdadm drbdadm,
         RecordFile file,
-        DrbdResource kernel,
         DrbdDisk local,
-        DrbdNodeId nodeId,
         Invitation invitation,
         HoldMemory hold,
         DiskErrors errors,
@@ -42,7 +39,7 @@ public record DrbdLifecycle(
     public void writeMetadata(Volume volume, boolean consistent, Call call) throws HostException {
         // Load the module first, because drbdadm chooses the metadata format by the module's version.
         exec.run(call, "modprobe", "drbd");
-        if (kernel.status(volume, call).isPresent()) {
+        if (drbdadm.status(volume, call).isPresent()) {
             drbdadm.down(volume, call);
         }
         hold.onSet(false);
@@ -75,7 +72,7 @@ public record DrbdLifecycle(
                     call);
             file.marker(Marker.UNINITIALIZED).clear();
         }
-        Optional<DrbdStatus> now = kernel.status(volume, call);
+        Optional<DrbdStatus> now = drbdadm.status(volume, call);
         if (now.isEmpty()) {
             protection.whileDown(volume, call);
             if (local.backing(volume).isPresent()) {
@@ -83,7 +80,7 @@ public record DrbdLifecycle(
                 older.finishRestore(volume, call);
             }
             start(volume, call);
-            now = kernel.status(volume, call);
+            now = drbdadm.status(volume, call);
         }
         return now.orElseThrow(() -> new HostException("DRBD resource " + Drbdadm.resource(volume)
                 + " failed to come up; run: drbdadm up " + Drbdadm.resource(volume)));
@@ -114,7 +111,7 @@ public record DrbdLifecycle(
 
     /** Attaches a managed disk that has failed, if it can be read again. DRBD then copies what it has missed. */
     DrbdStatus reattach(Volume volume, Call call) throws HostException {
-        kernel.onRetried();
+        drbdadm.onRetried();
         local.requireSame(volume, call);
         drbdadm.down(volume, call);
         // Rebuild the layer, because the disk's path may now lead to another device.
@@ -161,7 +158,7 @@ public record DrbdLifecycle(
             requireDisk(volume, up(volume, call));
         } catch (HostException e) {
             try {
-                if (kernel.status(volume, call).filter(DrbdStatus::isDetached).isPresent()) {
+                if (drbdadm.is(volume, DrbdStatus::isDetached, call)) {
                     drbdadm.run(volume, call, "down");
                 }
             } catch (HostException cleanup) {
@@ -182,7 +179,7 @@ public record DrbdLifecycle(
         // Discard the older copy, because its metadata has the former node ID.
         older.forget(volume, call);
         writeMetadata(volume, false, call);
-        nodeId.set(1 - primary);
+        DrbdFiles.write(local.nodeIdFile(), String.valueOf(1 - primary));
         connect(volume, call);
     }
 

@@ -4,16 +4,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdNodeId;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.facts.HoldMemory;
 import sfo.ops.volume.drbd.facts.Invitation;
+import sfo.ops.volume.drbd.kernel.Attempt;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.kernel.WireGuardDevice;
@@ -27,16 +24,13 @@ import sfo.protocol.model.Volume;
  * address, so each pair of members in a group with spares has its own secret.
  */
 public final class DrbdLink {
-    private static final Logger LOG = LoggerFactory.getLogger(DrbdLink.class);
     private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(10);
 
     private final Exec exec;
     private final Drbdadm drbdadm;
     private final DrbdFiles files;
     private final RecordFile file;
-    private final DrbdResource kernel;
     private final DrbdDisk local;
-    private final DrbdNodeId nodeId;
     private final Invitation invitation;
     private final HoldMemory hold;
 
@@ -51,18 +45,14 @@ public final class DrbdLink {
             Drbdadm drbdadm,
             DrbdFiles files,
             RecordFile file,
-            DrbdResource kernel,
             DrbdDisk local,
-            DrbdNodeId nodeId,
             Invitation invitation,
             HoldMemory hold) {
         this.exec = exec;
         this.drbdadm = drbdadm;
         this.files = files;
         this.file = file;
-        this.kernel = kernel;
         this.local = local;
-        this.nodeId = nodeId;
         this.invitation = invitation;
         this.hold = hold;
     }
@@ -75,17 +65,13 @@ public final class DrbdLink {
             Volume volume = tunnelled.orElse(false) ? given.withTunnel() : given;
             if (volume.hasTunnel() && !tunnelled.orElse(true)) {
                 // End the unencrypted connection first, because DRBD 8.4 finds it by the addresses in the file.
-                Call call = Call.within(ADDRESS_TIMEOUT);
-                Optional<DrbdStatus> now = kernel.status(volume, call);
-                if (now.isPresent()) {
-                    hangUp(volume, now.get(), call);
-                }
+                hangUpIfUp(volume, Call.within(ADDRESS_TIMEOUT));
             }
             new DrbdFailureHandler(files, file, volume).publish();
             files.publish(
                     file.group,
                     volume,
-                    new DrbdFiles.Local(peer, local.layer(volume).device(), hold.isArmed(), nodeId.get(volume)));
+                    new DrbdFiles.Local(peer, local.layer(volume).device(), hold.isArmed(), local.nodeId(volume)));
             if (volume.hasTunnel()) {
                 End end = End.of(files.self(), files.publishedPeer(volume).orElseThrow());
                 new WireGuardDevice(exec, volume.port()).assignAddress(end, Call.within(ADDRESS_TIMEOUT));
@@ -100,7 +86,14 @@ public final class DrbdLink {
         }
     }
 
-    public void hangUp(Volume volume, DrbdStatus now, Call call) throws HostException {
+    private void hangUpIfUp(Volume volume, Call call) throws HostException {
+        Optional<DrbdStatus> now = drbdadm.status(volume, call);
+        if (now.isPresent()) {
+            hangUp(volume, now.get(), call);
+        }
+    }
+
+    void hangUp(Volume volume, DrbdStatus now, Call call) throws HostException {
         invitation.onHungUp();
         if (!now.isStandAlone()) {
             // Without --force, a former primary that is still running would mark this replica outdated, and DRBD would
@@ -131,10 +124,7 @@ public final class DrbdLink {
             return;
         }
         if (!files.publishedPeer(volume).equals(Optional.of(member))) {
-            Optional<DrbdStatus> now = kernel.status(volume, call);
-            if (now.isPresent()) {
-                hangUp(volume, now.get(), call);
-            }
+            hangUpIfUp(volume, call);
         }
         peer = Optional.of(member);
     }
@@ -146,7 +136,7 @@ public final class DrbdLink {
     /** An error is only logged, because a replica that looks failed would block a failover. The next probe tries again. */
     void followAddresses(Volume volume, Call call) {
         Map<String, String> current = files.addresses().get();
-        try {
+        Attempt.run("update the addresses of " + Drbdadm.resource(volume), () -> {
             publish(volume);
             String pending = drbdadm.run(volume, call, "--dry-run", "adjust");
             // Detect an address change in the dry run's output. DRBD 8.4 would disconnect, because it identifies a
@@ -158,8 +148,6 @@ public final class DrbdLink {
                 drbdadm.run(volume, call, "adjust");
             }
             addresses = current;
-        } catch (HostException e) {
-            LOG.warn("Cannot update the addresses of {}: {}", Drbdadm.resource(volume), e.getMessage());
-        }
+        });
     }
 }

@@ -8,7 +8,6 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.facts.VerifyMemory;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
@@ -41,7 +40,6 @@ public final class DrbdProtection {
     private final Drbdadm drbdadm;
     private final String self;
     private final RecordFile file;
-    private final DrbdResource kernel;
     private final DrbdDisk local;
     private final DrbdLink link;
     private final VerifyMemory verifications;
@@ -59,7 +57,6 @@ public final class DrbdProtection {
             Drbdadm drbdadm,
             String self,
             RecordFile file,
-            DrbdResource kernel,
             DrbdDisk local,
             DrbdLink link,
             VerifyMemory verifications,
@@ -67,7 +64,6 @@ public final class DrbdProtection {
         this.drbdadm = drbdadm;
         this.self = self;
         this.file = file;
-        this.kernel = kernel;
         this.local = local;
         this.link = link;
         this.verifications = verifications;
@@ -81,8 +77,8 @@ public final class DrbdProtection {
     public void claimIfDown(Volume volume, Call call) {
         try {
             if (local.backing(volume).isPresent()
-                    && kernel.reported().isEmpty()
-                    && kernel.status(volume, call).isEmpty()) {
+                    && drbdadm.reported().isEmpty()
+                    && drbdadm.status(volume, call).isEmpty()) {
                 whileDown(volume, call);
             }
         } catch (HostException e) {
@@ -118,7 +114,7 @@ public final class DrbdProtection {
         Optional<Path> disk = local.backing(volume);
         if (disk.isPresent()
                 && wasUp
-                && kernel.status(volume, call)
+                && drbdadm.status(volume, call)
                         .filter(now -> now.isPrimary() || now.isDetached())
                         .isEmpty()) {
             sealed = true;

@@ -5,9 +5,9 @@ import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.DrbdUsage;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.kernel.WireGuardDevice;
 import sfo.ops.volume.drbd.kernel.WireGuardDevice.End;
 import sfo.ops.volume.drbd.kernel.WireGuardDevice.Peer;
@@ -28,17 +28,17 @@ public final class DrbdTunnel {
     private final Exec exec;
     private final DrbdFiles files;
     private final String group;
-    private final DrbdResource kernel;
+    private final Drbdadm drbdadm;
     private final DrbdLink link;
     private Optional<Attempt> attempt = Optional.empty();
     private Optional<Reason> fault = Optional.empty();
     private long exchangedAt = System.nanoTime();
 
-    public DrbdTunnel(Exec exec, DrbdFiles files, String group, DrbdResource kernel, DrbdLink link) {
+    public DrbdTunnel(Exec exec, DrbdFiles files, String group, Drbdadm drbdadm, DrbdLink link) {
         this.exec = exec;
         this.files = files;
         this.group = group;
-        this.kernel = kernel;
+        this.drbdadm = drbdadm;
         this.link = link;
     }
 
@@ -138,7 +138,7 @@ public final class DrbdTunnel {
      * disabled, and neither is a fault of the tunnel.
      */
     private void forgetIfAbandoned() {
-        if (kernel.wasConnectedSince(exchangedAt) || System.nanoTime() - exchangedAt > ATTEMPT.toNanos()) {
+        if (drbdadm.wasConnectedSince(exchangedAt) || System.nanoTime() - exchangedAt > ATTEMPT.toNanos()) {
             endAttempt();
         }
     }

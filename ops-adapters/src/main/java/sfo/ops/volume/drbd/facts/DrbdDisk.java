@@ -2,6 +2,7 @@ package sfo.ops.volume.drbd.facts;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -13,10 +14,14 @@ import sfo.ops.volume.DiskContent;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.disk.DeviceId;
 import sfo.ops.volume.disk.DiskSamples;
+import sfo.ops.volume.drbd.kernel.Attempt;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.DrbdLayer;
+import sfo.ops.volume.drbd.kernel.DrbdLayer.Use;
+import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Volume;
 
@@ -25,8 +30,10 @@ import sfo.protocol.model.Volume;
  * another resource's, and any disk at all if the metadata is external. The disk is identified by the UUID of its
  * file system or, until it has one, by its {@link DeviceId}.
  */
-public record DrbdDisk(
-        Exec exec, Drbdadm drbdadm, DrbdResource kernel, DrbdFiles files, RecordFile file, DiskIdFile identity) {
+public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile file, DiskIdFile identity) {
+    /** The time limit for reading the metadata, which allows for a disk that has to spin up. */
+    private static final Duration READ_LIMIT = Duration.ofSeconds(40);
+
     /** Records the identity if there is none. Call only while the disk is known to hold the volume. */
     public void learn(Volume volume, Call call) throws HostException {
         if (identity.read().isEmpty()) {
@@ -182,11 +189,57 @@ public record DrbdDisk(
         }
         // Use the size that DRBD reports, because the file system fills the whole resource, whatever the volume's
         // defined size.
-        long bytes = kernel.status(volume, call)
+        long bytes = drbdadm.status(volume, call)
                 .map(DrbdStatus::bytes)
                 .filter(size -> size > 0)
                 .orElseThrow(() -> new HostException("DRBD resource " + Drbdadm.resource(volume)
                         + " reports no size; run: drbdadm up " + Drbdadm.resource(volume)));
         return new Backing(device(volume, call), volume.withBytes(bytes));
+    }
+
+    /**
+     * The node ID of a managed resource on DRBD 9: one end of the connection has ID 0, and the other has ID 1. drbdadm
+     * derives the initial ID from the pair's addresses. From then on the ID is kept, because DRBD refuses metadata with
+     * another ID. Empty on DRBD 8.4, and before the disk is first attached.
+     */
+    public Optional<Integer> nodeId(Volume volume) throws HostException {
+        if (backing(volume).isEmpty() || !files.isVersion9()) {
+            return Optional.empty();
+        }
+        Optional<Integer> id = DrbdFiles.read(nodeIdFile())
+                .filter(text -> text.matches("[01]"))
+                .map(Integer::valueOf);
+        if (id.isEmpty()) {
+            // Only warn, because the resource file must be written even if the disk has failed.
+            id = Attempt.get(
+                            "read the node ID of " + Drbdadm.resource(volume),
+                            () -> DrbdSuperblock.read(exec, lowerDevice(volume), Call.within(READ_LIMIT))
+                                    .flatMap(DrbdSuperblock::nodeId))
+                    .filter(found -> found <= 1);
+            if (id.isPresent()) {
+                DrbdFiles.write(nodeIdFile(), id.get().toString());
+            }
+        }
+        return id;
+    }
+
+    /** Preserves a running resource's node ID when its disk fails or is replaced. */
+    public Path nodeIdFile() {
+        return file.sibling("node-id");
+    }
+
+    /** The older copy's snapshot store during a restore. Until the restore ends, the disk is a mixture of both states. */
+    public Path restoring() {
+        return file.sibling("older-restoring");
+    }
+
+    /** Whether a managed replica has kept its last consistent state. */
+    public boolean hasOlderCopy(Volume volume, Call call) throws HostException {
+        return Files.exists(restoring()) || layer(volume).isUsable(Use.OLDER, call);
+    }
+
+    /** Set while the creation from existing data is unfinished. */
+    public MarkerFile keeping() {
+        return new MarkerFile(file.sibling("keep"), "The creation of this volume from existing data is unfinished.");
     }
 }

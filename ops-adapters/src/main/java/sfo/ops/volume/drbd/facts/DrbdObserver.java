@@ -2,6 +2,7 @@ package sfo.ops.volume.drbd.facts;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -9,6 +10,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
@@ -20,29 +22,37 @@ import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /** Gathers the facts of one volume. Call with the volume locked. */
-public record DrbdObserver(
-        RecordFile file, DrbdResource kernel, DrbdDisk local, Invitation invitation, OlderCopyFiles older) {
+public record DrbdObserver(RecordFile file, Drbdadm drbdadm, DrbdDisk local, Invitation invitation) {
     /** @param requester the claim of the primary that asks for this replica, if any */
     public DrbdFacts facts(Volume volume, Optional<Claim> requester, Call call) throws HostException {
         Set<Marker> earlier = markers();
-        Optional<DrbdStatus> now = kernel.status(volume, call);
+        Optional<DrbdStatus> now = drbdadm.status(volume, call);
         // Equal disks clear the markers. That must not include one which the failure handler has set since the status.
         Set<Marker> markers = now.filter(DrbdStatus::isEqual).isPresent() ? earlier : markers();
-        return of(volume, markers, now, now.isPresent() ? conditions(volume, requester, now.get(), call) : Set.of());
+        Set<Condition> conditions = now.isPresent() ? conditions(volume, requester, now.get(), call) : Set.of();
+        return of(volume, file.need(), markers, now, conditions);
     }
 
-    /** Runs no command. Only for a rule that does not depend on the kernel's status. */
-    public DrbdFacts stored(Volume volume) throws HostException {
-        return of(volume, markers(), kernel.reported(), Set.of());
+    /** Runs no command: has the last status, and of the conditions only {@link Condition#UNRECORDED}. */
+    public DrbdFacts known(Volume volume) throws HostException {
+        Optional<MirrorRecord> record = file.record();
+        MirrorRecord is = record.orElseGet(
+                () -> MirrorRecord.fresh(file.group, volume).was(Role.IDLE, Sync.NEW, Instant.EPOCH, ""));
+        return of(
+                volume, is, markers(), drbdadm.reported(), record.isEmpty() ? Set.of(Condition.UNRECORDED) : Set.of());
     }
 
-    private DrbdFacts of(Volume volume, Set<Marker> markers, Optional<DrbdStatus> now, Set<Condition> conditions)
-            throws HostException {
-        MirrorRecord record = file.need();
+    private DrbdFacts of(
+            Volume volume,
+            MirrorRecord record,
+            Set<Marker> markers,
+            Optional<DrbdStatus> now,
+            Set<Condition> conditions) {
         var stamp =
                 new Stamp(RecordStamps.now(), RecordStamps.boot(), RecordStamps.newSession(), file.lastAlive(record));
         return new DrbdFacts(volume, record, markers, now, Evidence.UNKNOWN, conditions, stamp);
@@ -64,14 +74,15 @@ public record DrbdObserver(
                 case REFUSED ->
                     requester.filter(claim -> invitation.wasRefused(now, claim)).isPresent();
                 case UNINVITED -> uninvited;
+                case UNRECORDED -> false;
                 case DISCARDING ->
                     invitation.isDiscarding(now, file.marker(Marker.DISCARDABLE).isSet());
-                case RETRY_DUE -> kernel.isRetryDue();
+                case RETRY_DUE -> drbdadm.isRetryDue();
                 case OLDER_COPY ->
                     now.isInconsistent()
                             && !now.isPrimary()
                             && local.backing(volume).isPresent()
-                            && older.exists(volume, call);
+                            && local.hasOlderCopy(volume, call);
             }) {
                 found.add(condition);
             }
@@ -82,10 +93,10 @@ public record DrbdObserver(
     public Evidence wroteAlone(DrbdFacts facts, Call call) throws HostException {
         Volume volume = facts.volume();
         if (facts.status().isPresent()) {
-            return facts.is(DrbdStatus::isDetached) ? Evidence.UNKNOWN : kernel.wroteAlone(volume, call);
+            return facts.is(DrbdStatus::isDetached) ? Evidence.UNKNOWN : drbdadm.wroteAlone(volume, call);
         }
         Path device = local.device(volume, call);
-        Evidence evidence = Files.exists(device) ? kernel.wroteAlone(volume, call) : Evidence.UNKNOWN;
+        Evidence evidence = Files.exists(device) ? drbdadm.wroteAlone(volume, call) : Evidence.UNKNOWN;
         return evidence != Evidence.UNKNOWN && local.isSame(device, volume, call) ? evidence : Evidence.UNKNOWN;
     }
 
@@ -109,7 +120,7 @@ public record DrbdObserver(
                 facts,
                 facts.status()
                         .filter(_ -> expectsLink)
-                        .map(now -> kernel.hasDiverged(volume, now, call))
+                        .map(now -> drbdadm.hasDiverged(volume, now, call))
                         .orElse(Evidence.NO));
     }
 }

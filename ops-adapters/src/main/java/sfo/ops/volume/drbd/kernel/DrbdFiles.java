@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.HashMap;
@@ -30,6 +29,7 @@ import sfo.config.load.Settings;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
+import sfo.ops.exec.SecretFile;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
@@ -375,13 +375,8 @@ public record DrbdFiles(
             return;
         }
         Io.TERSE.run("cannot write " + file, () -> {
-            // Create Durable's temporary file in advance with owner-only permissions, which Durable preserves.
-            Path temporary = file.resolveSibling(file.getFileName() + ".new");
             Files.createDirectories(file.resolveSibling(""));
-            Files.deleteIfExists(temporary);
-            Files.createFile(
-                    temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-            Durable.write(file, text.getBytes(StandardCharsets.UTF_8));
+            SecretFile.write(file, text);
         });
     }
 

@@ -1,26 +1,39 @@
 package sfo.ops.volume.drbd.kernel;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.state.Evidence;
 import sfo.protocol.model.Volume;
 
-/** Runs the tools of drbd-utils for one volume. */
+/** Runs the tools of drbd-utils for one volume, and remembers the last status that they reported. */
 public final class Drbdadm {
+    /** The interval between attempts to reattach a failed disk. */
+    private static final Duration REATTACH = Duration.ofMinutes(1);
 
     private final Exec exec;
-
+    private final Path driver;
     private final AtomicLong calls = new AtomicLong();
 
-    public Drbdadm(Exec exec) {
+    private volatile Optional<DrbdStatus> reported = Optional.empty();
+    private long attachedAt = System.nanoTime();
+    private volatile long connectedAt = System.nanoTime();
+
+    public Drbdadm(Exec exec, Path driver) {
         this.exec = exec;
+        this.driver = driver;
     }
 
     public static String resource(Volume volume) {
@@ -53,7 +66,7 @@ public final class Drbdadm {
     }
 
     /** The resource, or its connection to the other appliance, as arguments of drbdadm. */
-    public List<String> replica(Volume volume, Call call) throws HostException {
+    private List<String> replica(Volume volume, Call call) throws HostException {
         return volume.managedDrbd().isPresent()
                 ? List.of(resource(volume))
                 : configured(volume, call).replicaConnections(volume);
@@ -76,11 +89,6 @@ public final class Drbdadm {
         return exec.need(call, argv, "").strip();
     }
 
-    public Exec.Output status(Volume volume, Call call) throws HostException {
-        calls.incrementAndGet();
-        return exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
-    }
-
     /** Stops the resource, whatever its file says. */
     public void down(Volume volume, Call call) throws HostException {
         need(List.of("drbdsetup", "down", resource(volume)), call);
@@ -97,5 +105,83 @@ public final class Drbdadm {
     /** The DRBD device by its minor number, because the named links depend on udev. */
     public Path device(Volume volume, Call call) throws HostException {
         return volume.managedDrbd().isPresent() ? managedDevice(volume) : Path.of(run(volume, call, "sh-dev"));
+    }
+
+    /** Empty if the resource is down. Throws if that is not known. */
+    public Optional<DrbdStatus> status(Volume volume, Call call) throws HostException {
+        calls.incrementAndGet();
+        Exec.Output said = exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
+        boolean noModule = Files.notExists(driver);
+        if (!said.ok() && !noModule && !said.err().contains("No such resource")) {
+            throw new HostException("cannot read the status of DRBD resource " + resource(volume)
+                    + ": drbdsetup exited with status " + said.exit() + ": "
+                    + said.err().strip());
+        }
+        Optional<DrbdStatus> now =
+                said.ok() ? DrbdEvents.parse(said.out(), volume.backing().keySet()) : Optional.empty();
+        if (now.filter(DrbdStatus::isDetached).isEmpty()) {
+            attachedAt = System.nanoTime();
+        }
+        if (now.filter(DrbdStatus::isConnected).isPresent()) {
+            connectedAt = System.nanoTime();
+        }
+        reported = now;
+        return now;
+    }
+
+    /** Whether the resource is up, and its current status passes the test. */
+    public boolean is(Volume volume, Predicate<DrbdStatus> test, Call call) throws HostException {
+        return status(volume, call).filter(test).isPresent();
+    }
+
+    /** Like {@link #is}, for the last status. */
+    public boolean was(Predicate<DrbdStatus> test) {
+        return reported.filter(test).isPresent();
+    }
+
+    /** Whether DRBD has recorded writes that the peer lacks, as shown by a non-zero bitmap UUID. */
+    public Evidence wroteAlone(Volume volume, Call call) throws HostException {
+        Exec.Output said = attempt("get-gi", replica(volume, call), call);
+        List<String> bitmapUuids = said.out()
+                .lines()
+                .map(line -> line.split(":", -1))
+                .filter(identifiers -> identifiers.length > 1)
+                .map(identifiers -> identifiers[1])
+                .toList();
+        return !said.ok() || bitmapUuids.isEmpty()
+                ? Evidence.UNKNOWN
+                : Evidence.of(bitmapUuids.stream().anyMatch(uuid -> !uuid.matches("0+")));
+    }
+
+    /** Whether the kernel log shows that DRBD has ended the connection because of a split brain. Only for advice. */
+    public Evidence hasDiverged(Volume volume, DrbdStatus now, Call call) {
+        if (!now.isStandAlone()) {
+            return Evidence.NO;
+        }
+        // A resource that is up has logged something, so an empty log was refused or has been overwritten.
+        return Attempt.get(
+                        "read the kernel log for " + resource(volume),
+                        () -> Optional.of(exec.pipe(call, List.of("dmesg"), List.of("grep", "--text", "drbd"))
+                                .out()))
+                .filter(log -> !log.isBlank())
+                .map(log -> Evidence.of(DrbdKernelLog.showsSplitBrain(log, resource(volume), now.minor())))
+                .orElse(Evidence.UNKNOWN);
+    }
+
+    public boolean isRetryDue() {
+        return System.nanoTime() - attachedAt >= REATTACH.toNanos();
+    }
+
+    public void onRetried() {
+        attachedAt = System.nanoTime();
+    }
+
+    /** The last status. It may be read without the lock. */
+    public Optional<DrbdStatus> reported() {
+        return reported;
+    }
+
+    public boolean wasConnectedSince(long nanos) {
+        return connectedAt - nanos > 0;
     }
 }

@@ -9,7 +9,6 @@ import sfo.ops.volume.drbd.commands.DrbdLifecycle;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
 import sfo.ops.volume.drbd.kernel.DrbdLayer;
 import sfo.ops.volume.fs.FileSystemExtent;
-import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.ops.volume.state.RecordStamps;
@@ -23,7 +22,7 @@ import sfo.protocol.model.Volume;
  * file system. Call with the volume locked.
  */
 public record DrbdExistingVolumes(
-        RecordFile file, MarkerFile keeping, DrbdDisk local, DrbdLifecycle lifecycle, DrbdProvisioning provisioning) {
+        RecordFile file, DrbdDisk local, DrbdLifecycle lifecycle, DrbdProvisioning provisioning) {
     /** The device that an interrupted creation has left, which is already in use and has DRBD's signature. */
     public Optional<ExistingData> resumed(Path device, Call call) throws HostException {
         Optional<Volume> interrupted =
@@ -37,7 +36,7 @@ public record DrbdExistingVolumes(
     }
 
     private Optional<Volume> interrupted() throws HostException {
-        return file.record().filter(_ -> keeping.isSet()).map(MirrorRecord::volume);
+        return file.record().filter(_ -> local.keeping().isSet()).map(MirrorRecord::volume);
     }
 
     /** @param devices inspects a block device that belongs to no DRBD resource */
@@ -50,13 +49,13 @@ public record DrbdExistingVolumes(
             throw new HostException(device + " has changed since it was inspected; repeat the command");
         }
         provisioning.checkNames(volume, call);
-        keeping.set();
+        local.keeping().set();
         provisioning.initialize(MirrorRecord.fresh(file.group, volume).in(Sync.SOLO, RecordStamps.now()), call);
         lifecycle.up(volume, call);
     }
 
     public void onServed() throws HostException {
-        keeping.clear();
+        local.keeping().clear();
     }
 
     public void abandon(Call call) throws HostException {

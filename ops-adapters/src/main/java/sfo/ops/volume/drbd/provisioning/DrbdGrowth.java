@@ -14,7 +14,6 @@ import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.drbd.commands.DrbdLink;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
@@ -25,13 +24,7 @@ import sfo.protocol.model.Volume;
 
 /** Grows a DRBD resource whose backing devices have been enlarged. */
 public record DrbdGrowth(
-        Exec exec,
-        Drbdadm drbdadm,
-        VolumeLock lock,
-        DrbdResource kernel,
-        DrbdDisk local,
-        DrbdLink link,
-        DrbdProvisioning provisioning)
+        Exec exec, Drbdadm drbdadm, VolumeLock lock, DrbdDisk local, DrbdLink link, DrbdProvisioning provisioning)
         implements DeviceGrowth {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdGrowth.class);
 
@@ -45,7 +38,7 @@ public record DrbdGrowth(
         if (volume.managedDrbd().isPresent()) {
             provisioning.requireCapacity(volume);
             DrbdProvisioning.requireMemory(volume);
-            if (kernel.reported().filter(DrbdStatus::isVerifying).isPresent()) {
+            if (drbdadm.reported().filter(DrbdStatus::isVerifying).isPresent()) {
                 throw new HostException("DRBD cannot grow volume " + volume.name()
                         + " while it verifies the disks; for the progress, run: drbdadm status "
                         + Drbdadm.resource(volume));
@@ -78,7 +71,7 @@ public record DrbdGrowth(
      * so DRBD first moves the metadata to the end of the disk. A spare receives the range with its next resync.
      */
     private void zeroNewRange(Volume volume, long prepared, Call call) throws HostException {
-        Optional<DrbdStatus> now = kernel.status(volume, call);
+        Optional<DrbdStatus> now = drbdadm.status(volume, call);
         if (DrbdFacts.hasSpares(volume)
                 && now.filter(status -> status.isPrimary() || status.isConnected())
                         .isEmpty()) {
@@ -153,6 +146,6 @@ public record DrbdGrowth(
     }
 
     private long bytes(Volume volume, Call call) throws HostException {
-        return kernel.status(volume, call).map(DrbdStatus::bytes).orElse(0L);
+        return drbdadm.status(volume, call).map(DrbdStatus::bytes).orElse(0L);
     }
 }

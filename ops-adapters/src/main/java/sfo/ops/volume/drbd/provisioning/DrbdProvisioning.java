@@ -18,8 +18,6 @@ import sfo.ops.volume.drbd.commands.DrbdOlderCopy;
 import sfo.ops.volume.drbd.commands.DrbdProtection;
 import sfo.ops.volume.drbd.commands.DrbdTunnel;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.facts.DrbdNodeId;
-import sfo.ops.volume.drbd.facts.DrbdResource;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.DrbdLayer;
 import sfo.ops.volume.drbd.kernel.DrbdUsage;
@@ -31,7 +29,6 @@ import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.Marker;
-import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.ManagedDrbd;
@@ -40,17 +37,14 @@ import sfo.protocol.model.Volume;
 /**
  * Creates and removes one volume. Call with the volume locked.
  *
- * @param keeping set while the creation from existing data is unfinished
  */
 public record DrbdProvisioning(
         Exec exec,
         Drbdadm drbdadm,
         DrbdFiles files,
         RecordFile file,
-        MarkerFile keeping,
-        DrbdResource kernel,
+
         DrbdDisk local,
-        DrbdNodeId nodeId,
         DiskErrors errors,
         DrbdLink link,
         DrbdTunnel tunnel,
@@ -96,7 +90,7 @@ public record DrbdProvisioning(
                 || !backing(recorded.get()).path().equals(backing(volume).path())) {
             return false;
         }
-        Optional<DrbdStatus> now = kernel.status(volume, call);
+        Optional<DrbdStatus> now = drbdadm.status(volume, call);
         if (now.isPresent()) {
             return !now.get().isDetached();
         }
@@ -177,7 +171,7 @@ public record DrbdProvisioning(
         files.requireNotForeign(volume);
         tunnel.requirePossible(volume);
         boolean ours = files.owns(volume);
-        Optional<DrbdStatus> now = kernel.status(volume, call);
+        Optional<DrbdStatus> now = drbdadm.status(volume, call);
         String resource = Drbdadm.resource(volume);
         if (now.filter(DrbdStatus::isPrimary).isPresent() && isRecorded(volume)) {
             if (!now.get().isDetached() || !now.get().peerHasEveryWrite()) {
@@ -214,7 +208,7 @@ public record DrbdProvisioning(
     }
 
     private boolean isServed() {
-        return kernel.reported().filter(DrbdStatus::isPrimary).isPresent();
+        return drbdadm.reported().filter(DrbdStatus::isPrimary).isPresent();
     }
 
     private static boolean isSame(Path first, Path second) throws HostException {
@@ -282,14 +276,14 @@ public record DrbdProvisioning(
             file.marker(marker).clear();
         }
         errors.forget();
-        nodeId.forget();
+        DrbdFiles.delete(local.nodeIdFile());
         file.forget();
-        keeping.clear();
+        local.keeping().clear();
         local.forget();
     }
 
     private void stop(Volume volume, Call call) throws HostException {
-        if (files.owns(volume) && kernel.status(volume, call).isPresent()) {
+        if (files.owns(volume) && drbdadm.status(volume, call).isPresent()) {
             drbdadm.down(volume, call);
         }
         removeLayer(volume, call);
@@ -301,10 +295,10 @@ public record DrbdProvisioning(
             // Erase metadata only on a disk that is known to belong to this resource: it is attached, or its identity
             // was recorded before the metadata was written.
             boolean attached = (files.owns(volume)
-                            && kernel.status(volume, call)
+                            && drbdadm.status(volume, call)
                                     .filter(now -> !now.isDetached())
                                     .isPresent())
-                    || (keeping.isSet() && local.isSame(backing(volume).path(), volume, call));
+                    || (local.keeping().isSet() && local.isSame(backing(volume).path(), volume, call));
             stop(volume, call);
             if (attached) {
                 eraseMetadata(backing(file.need().volume()), call);
@@ -336,13 +330,13 @@ public record DrbdProvisioning(
                 && !ours
                 && !now.isConnected()
                 && !now.isDetached()
-                && kernel.wroteAlone(volume, call) != Evidence.NO;
+                && drbdadm.wroteAlone(volume, call) != Evidence.NO;
         Optional<String> unfit = DrbdStates.unfit(
                 Drbdadm.resource(volume),
                 now,
                 ours,
                 alone,
-                alone ? kernel.hasDiverged(volume, now, call) : Evidence.NO);
+                alone ? drbdadm.hasDiverged(volume, now, call) : Evidence.NO);
         if (unfit.isPresent()) {
             throw new HostException(unfit.get());
         }
@@ -370,7 +364,7 @@ public record DrbdProvisioning(
 
     public void destroy(Volume volume, Call call) throws HostException {
         if (file.record().isPresent()
-                && kernel.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
+                && drbdadm.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
             throw new HostException("volume " + volume.name() + " of group " + file.group
                     + " is primary on this appliance; release it first (sfo group destroy " + file.group + ")");
         }

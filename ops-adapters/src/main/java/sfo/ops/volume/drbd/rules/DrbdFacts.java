@@ -41,7 +41,9 @@ public record DrbdFacts(
         /** The failed disk may be tried again. */
         RETRY_DUE,
         /** The inconsistent replica can return to its state before the resync. */
-        OLDER_COPY
+        OLDER_COPY,
+        /** The volume has no record yet. The one in the facts is a placeholder, which differs from any that is stored. */
+        UNRECORDED
     }
 
     /**
