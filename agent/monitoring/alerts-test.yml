@@ -158,7 +158,7 @@ tests:
           - exp_labels: {severity: warning, job: sfo, instance: a, appliance: a, group: g1, volume: tank, state: replicating}
             exp_annotations:
               summary: "Volume g1/tank is not replicating"
-              description: "On a, run: sfo cdp show g1/tank"
+              description: "On a, run: sfo volume show g1/tank"
 
   - name: writes are blocked
     interval: 1m
@@ -175,7 +175,7 @@ tests:
           - exp_labels: {severity: critical, job: sfo, instance: a, appliance: a, group: g1, volume: tank, state: blocked}
             exp_annotations:
               summary: "Volume g1/tank is blocked on a"
-              description: "On a, run: sfo cdp show g1/tank"
+              description: "On a, run: sfo volume show g1/tank"
 
   - name: a resync stalls
     interval: 1m
@@ -192,7 +192,7 @@ tests:
           - exp_labels: {severity: warning, job: sfo, group: g1, volume: tank}
             exp_annotations:
               summary: "The resync of g1/tank makes no progress"
-              description: "Check the storage network and the disks. Run: sfo cdp show g1/tank"
+              description: "Check the storage network and the disks. Run: sfo volume show g1/tank"
 
   - name: a volume fills up
     interval: 1m
@@ -213,7 +213,7 @@ tests:
           - exp_labels: {severity: warning, job: sfo, instance: a, appliance: a, group: g1, volume: tank}
             exp_annotations:
               summary: "Volume g1/tank is 95% full"
-              description: "Delete data, or enlarge the volume with sfo cdp grow."
+              description: "Delete data, or enlarge the volume with sfo volume grow."
 
   - name: config backups stop
     interval: 1m
@@ -249,7 +249,7 @@ tests:
               summary: "The config backup of a on b is invalid"
               description: "On a, run: sfo backup now"
 
-  - name: an auto-service fails
+  - name: a job fails
     interval: 1m
     input_series:
       - series: 'sfo_service_last_run_success{job="sfo", instance="a", appliance="a", group="g1", service="hourly"}'
@@ -261,8 +261,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sfo, instance: a, appliance: a, group: g1, service: hourly}
             exp_annotations:
-              summary: "Auto-service hourly of group g1 failed"
-              description: "On a, run: sfo auto show g1 hourly"
+              summary: "Job hourly of group g1 failed"
+              description: "On a, run: sfo job show g1 hourly"
 
   - name: a copy is overdue until a run succeeds
     interval: 1m

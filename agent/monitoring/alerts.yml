@@ -79,7 +79,7 @@ groups:
           severity: warning
         annotations:
           summary: "Volume {{ $labels.group }}/{{ $labels.volume }} is not replicating"
-          description: "On {{ $labels.appliance }}, run: sfo cdp show {{ $labels.group }}/{{ $labels.volume }}"
+          description: "On {{ $labels.appliance }}, run: sfo volume show {{ $labels.group }}/{{ $labels.volume }}"
 
       - alert: SfoVolumeFailed
         expr: sfo_replica_state{state=~"blocked|failed"} == 1
@@ -88,7 +88,7 @@ groups:
           severity: critical
         annotations:
           summary: "Volume {{ $labels.group }}/{{ $labels.volume }} is {{ $labels.state }} on {{ $labels.appliance }}"
-          description: "On {{ $labels.appliance }}, run: sfo cdp show {{ $labels.group }}/{{ $labels.volume }}"
+          description: "On {{ $labels.appliance }}, run: sfo volume show {{ $labels.group }}/{{ $labels.volume }}"
 
       - alert: SfoResyncStalled
         expr: max by (job, group, volume) (sfo_resync_rate_bytes_per_second) == 0
@@ -97,7 +97,7 @@ groups:
           severity: warning
         annotations:
           summary: "The resync of {{ $labels.group }}/{{ $labels.volume }} makes no progress"
-          description: "Check the storage network and the disks. Run: sfo cdp show {{ $labels.group }}/{{ $labels.volume }}"
+          description: "Check the storage network and the disks. Run: sfo volume show {{ $labels.group }}/{{ $labels.volume }}"
 
       - alert: SfoVolumeNearlyFull
         expr: sfo_volume_used_bytes / sfo_volume_size_bytes > 0.9
@@ -106,7 +106,7 @@ groups:
           severity: warning
         annotations:
           summary: "Volume {{ $labels.group }}/{{ $labels.volume }} is {{ $value | humanizePercentage }} full"
-          description: "Delete data, or enlarge the volume with sfo cdp grow."
+          description: "Delete data, or enlarge the volume with sfo volume grow."
 
       - alert: SfoBackupStale
         expr: min by (job, source, stored_on) (time() - sfo_backup_timestamp_seconds) > 3600
@@ -131,8 +131,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Auto-service {{ $labels.service }} of group {{ $labels.group }} failed"
-          description: "On {{ $labels.appliance }}, run: sfo auto show {{ $labels.group }} {{ $labels.service }}"
+          summary: "Job {{ $labels.service }} of group {{ $labels.group }} failed"
+          description: "On {{ $labels.appliance }}, run: sfo job show {{ $labels.group }} {{ $labels.service }}"
 
       - alert: SfoServiceOverdue
         expr: sfo_service_overdue == 1

@@ -71,7 +71,7 @@ function volumesCard({ groups, now }) {
 }
 
 function groupSection(group, cluster) {
-  const link = (page, total, noun) => h('a', { href: `#${page}`, onclick: () => setFilter(page, `group:${group.name}`) }, icon(page), count(total, noun));
+  const link = (page, total, noun) => h('a', { href: `#${page}`, onclick: () => setFilter(`${noun}s`, `group:${group.name}`) }, icon(page), count(total, noun));
   return h('section.group', { key: group.name },
     h('header', {},
       h('h2', {}, `Group ${group.name}`),

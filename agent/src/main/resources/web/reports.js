@@ -43,7 +43,7 @@ export function ageNotices(cluster, names = cluster.groups.flatMap(group => grou
 }
 
 /**
- * The auto-services, with the runs that their active appliance has reported.
+ * The jobs, with the runs that their active appliance has reported.
  * @param {Cluster} cluster
  * @returns {Job[]}
  */

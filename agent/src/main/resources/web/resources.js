@@ -1,4 +1,4 @@
-// The pages of shares, iSCSI targets and auto-services.
+// The pages of shares, iSCSI targets and jobs.
 
 import { h } from './dom.js';
 import { ago, size, utc, words } from './format.js';
@@ -79,12 +79,12 @@ function luns(target) {
 export function servicesPage(cluster) {
   const { groups, now } = cluster;
   return [creationBar('auto-create', cluster), h('section.card', {}, ageNotices(cluster, groups.map(group => group.active)), pagedList({
-    noun: 'services',
+    noun: 'jobs',
     rows: jobsOf(cluster),
     text: service => [service.name, service.group, service.kind, service.volume, service.destination].join(' '),
-    none: none('auto-services', 'auto'),
+    none: none('jobs', 'job'),
     render: table({
-      Service: service => [h('strong', {}, service.name),
+      Job: service => [h('strong', {}, service.name),
         note(`${words(service.kind)} of ${service.group}/${service.volume}${service.destination ? ` to ${service.destination}` : ''}`)],
       State: ({ view, current }) => badge(SERVICE_STATES[current && view?.state] ?? { tone: 'neutral', label: 'Unknown' }),
       Schedule: service => [h('code', {}, service.schedule), ' ', muted(service.zone), note(retentionOf(service)), service.view?.next && note(`Next: ${utc(service.view.next)}`)],

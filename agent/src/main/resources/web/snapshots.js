@@ -28,7 +28,7 @@ export function snapshotsPage(cluster) {
     [error, ...data?.problems ?? []].map(problem => problem && h('p.notice.warning', {}, icon('warning'), problem)),
     snapshotsCard(data?.snapshots ?? [], Boolean(data?.complete), cluster),
     h('div.stack.aligned', {},
-      jobsCard('Off-site copies', jobs.filter(job => job.kind === 'SYNC'), cluster.now, empty('None are scheduled. To add one, see: ', h('code', {}, 'sfo auto create --help'))),
+      jobsCard('Off-site copies', jobs.filter(job => job.kind === 'SYNC'), cluster.now, empty('None are scheduled. To add one, see: ', h('code', {}, 'sfo job create --help'))),
       jobsCard('Snapshot schedules', jobs.filter(job => job.kind === 'SNAP'), cluster.now, empty('None are scheduled. See the page ', h('a', { href: '#services' }, 'Jobs'), '.'))));
 }
 
@@ -51,7 +51,7 @@ function snapshotButtons(snapshot, cluster) {
 function jobsCard(title, jobs, now, none) {
   /** @type {Record<string, (job: Job) => unknown>} */
   const columns = {
-    Service: job => [h('strong', {}, job.name),
+    Job: job => [h('strong', {}, job.name),
       note(`${job.group}/${job.volume}${job.path && `/${job.path}`}${job.destination && ` to ${job.destination}`}`)],
     Newest: ({ view }) => (view?.lastSuccess ? age(view.lastSuccess, now) : muted(view?.overdueAt || view?.state === 'DISABLED' ? 'None recorded' : 'Unknown')),
     State: job => [badge(stateOf(job, now)), note(lastFailure(job.view)?.text)],
@@ -94,7 +94,7 @@ function snapshotsCard(snapshots, complete, cluster) {
   const columns = {
     Snapshot: row => [h('strong', {}, row.name), note(`${row.group}/${row.volume}`)],
     Taken: row => age(row.takenAt, cluster.now),
-    By: row => (row.service ? `Service ${row.service}` : ORIGINS[row.origin] ?? 'An auto-service'),
+    By: row => (row.service ? `Job ${row.service}` : ORIGINS[row.origin] ?? 'A job'),
     Stored: row => [row.appliance ? `Image on ${row.appliance}` : 'With the volume', note(row.mountedAt && `Mounted at ${row.mountedAt}`)],
     ...actionsColumn(snapshotButtons, cluster),
   };

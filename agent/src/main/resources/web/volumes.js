@@ -13,7 +13,7 @@ export function volumesPage(cluster) {
     noun: 'volumes',
     rows: groups.flatMap(group => group.volumes),
     text: volume => `${volume.group}/${volume.name} ${kindOf(volume)} ${volume.fileSystem} ${replicationOf(volume).label}`,
-    none: empty('No volumes exist. To add one, see: ', h('code', {}, 'sfo cdp create --help')),
+    none: empty('No volumes exist. To add one, see: ', h('code', {}, 'sfo volume create --help')),
     render: table({
       Volume: volume => [h('strong', {}, `${volume.group}/${volume.name}`), note(describe(volume))],
       Replication: volume => [badge(replicationOf(volume)), progress(volume, now)],

@@ -2,10 +2,11 @@ package sfo.agent.cli;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
- * Rewrites Nexenta Management Console (NMC) syntax and {@code --version} to the equivalent subcommand. Has no side
- * effects.
+ * Rewrites Nexenta Management Console (NMC) syntax, former command names and {@code --version} to the equivalent
+ * subcommand. Has no side effects.
  */
 final class Aliases {
     /**
@@ -17,6 +18,9 @@ final class Aliases {
             return new Form(List.of(pattern.split(" ")), List.of(verb.split(" ")));
         }
     }
+
+    /** The former name of each renamed command. */
+    private static final Map<String, String> FORMER_NAMES = Map.of("volume", "cdp", "job", "auto");
 
     private static final List<Form> FORMS = new ArrayList<>(List.of(
             Form.of("--version", "version"),
@@ -37,12 +41,12 @@ final class Aliases {
             Form.of("show group simple-failover NAME", "group show NAME"),
             Form.of("show group simple-failover", "status"),
             Form.of("show group", "status"),
-            Form.of("create auto-cdp", "cdp create"),
-            Form.of("setup auto-cdp NAME enable", "cdp enable NAME"),
-            Form.of("setup auto-cdp NAME disable", "cdp disable NAME"),
-            Form.of("setup auto-cdp NAME destroy", "cdp destroy NAME"),
-            Form.of("setup auto-cdp NAME property", "cdp show NAME"),
-            Form.of("show auto-cdp", "cdp show"),
+            Form.of("create auto-cdp", "volume create"),
+            Form.of("setup auto-cdp NAME enable", "volume enable NAME"),
+            Form.of("setup auto-cdp NAME disable", "volume disable NAME"),
+            Form.of("setup auto-cdp NAME destroy", "volume destroy NAME"),
+            Form.of("setup auto-cdp NAME property", "volume show NAME"),
+            Form.of("show auto-cdp", "volume show"),
             Form.of("setup plugin install", "plugin install"),
             Form.of("setup plugin uninstall", "plugin remove"),
             Form.of("setup plugin remove", "plugin remove"),
@@ -51,13 +55,14 @@ final class Aliases {
             Form.of("show appliance checkpoint", "checkpoint show")));
 
     static {
+        FORMER_NAMES.forEach((name, former) -> FORMS.add(Form.of(former, name)));
         for (String kind : List.of("snap", "scrub", "sync", "tier")) {
-            FORMS.add(Form.of("create auto-" + kind, "auto create --" + kind));
+            FORMS.add(Form.of("create auto-" + kind, "job create --" + kind));
             for (String verb : List.of("run", "enable", "disable", "destroy")) {
-                FORMS.add(Form.of("setup auto-" + kind + " NAME " + verb, "auto " + verb + " NAME"));
+                FORMS.add(Form.of("setup auto-" + kind + " NAME " + verb, "job " + verb + " NAME"));
             }
-            FORMS.add(Form.of("show auto-" + kind + " NAME", "auto show NAME"));
-            FORMS.add(Form.of("show auto-" + kind, "auto list --" + kind));
+            FORMS.add(Form.of("show auto-" + kind + " NAME", "job show NAME"));
+            FORMS.add(Form.of("show auto-" + kind, "job list --" + kind));
         }
     }
 
@@ -76,6 +81,13 @@ final class Aliases {
             }
         }
         return words;
+    }
+
+    /** The arguments to send to another agent. Release 0.4.0 accepts only the former names from its peers. */
+    static List<String> forPeer(List<String> words) {
+        List<String> sent = new ArrayList<>(words);
+        sent.set(0, FORMER_NAMES.getOrDefault(words.getFirst(), words.getFirst()));
+        return sent;
     }
 
     private static boolean matches(List<String> pattern, List<String> words) {

@@ -86,7 +86,7 @@ public final class CommandForwarder {
         Console console = session.console;
         Requests.Operator operator = session.operator("");
         ForwardedCommand.Start start = new ForwardedCommand.Start(
-                arguments,
+                Aliases.forPeer(arguments),
                 operator.uid(),
                 operator.user(),
                 isCaptured() ? "/" : console.folder().toString(),

@@ -56,7 +56,20 @@ public final class CommandRunner {
             description = {
                 "Failover for storage appliances. When an appliance fails, a standby takes over its volumes,"
                         + " shares, IP addresses and MAC address in one transaction that either completes or is rolled back.",
-                "Commands are sent to the agent on this appliance, which runs them."
+                "",
+                "Everyday commands:",
+                "  sfo status             Show the state of all groups",
+                "  sfo alert list         List what needs attention",
+                "  sfo history            Show what happened, and who did it",
+                "  sfo clients            List who is connected",
+                "  sfo share create       Share a directory over SMB or NFS",
+                "  sfo user add           Add a user",
+                "  sfo snapshot restore   Get files back from a snapshot",
+                "  sfo volume grow        Enlarge a volume",
+                "  sfo check              Check whether a failover would succeed now",
+                "  sfo move               Move a group to its standby, such as for maintenance",
+                "  sfo failover           Take over from a failed appliance (run on the standby)",
+                "  sfo undo               Fail back after the failed appliance has returned"
             },
             footer = {
                 "",
@@ -65,15 +78,11 @@ public final class CommandRunner {
                 "  sfo init             Set up the first appliance",
                 "  sfo join TOKEN       Set up each further appliance",
                 "  sfo group create     Create a group interactively",
-                "  sfo status           Show the state of all groups",
-                "  sfo check GROUP      Check whether a failover would succeed now",
-                "  sfo failover GROUP   Take over from a failed appliance (run on the standby)",
-                "  sfo undo GROUP       Fail back after the failed appliance has returned",
                 "",
-                "Every command accepts -h.",
+                "Every command accepts -h. Commands are sent to the agent on this appliance, which runs them.",
                 "The default control socket is /run/sfo/control.sock. To use another, pass --socket PATH or set"
                         + " SFO_SOCKET.",
-                "NMC syntax also works, such as: setup group simple-failover NAME failover"
+                "NexentaStor's NMC syntax also works, such as: setup group simple-failover NAME failover"
             })
     static final class Root extends CommandGroup {
         /** Declared for the help page: {@link Aliases} rewrites it to the {@code version} command. */

@@ -20,14 +20,14 @@ import sfo.agent.cli.failover.MoveCommands;
 import sfo.agent.cli.failover.RecoveryCommands;
 import sfo.agent.cli.group.GroupCommands;
 import sfo.agent.cli.iscsi.TargetCommands;
-import sfo.agent.cli.service.AutoCommands;
+import sfo.agent.cli.service.JobCommands;
 import sfo.agent.cli.service.UnitCommands;
 import sfo.agent.cli.share.DomainCommands;
 import sfo.agent.cli.share.ListClients;
 import sfo.agent.cli.share.ShareCommands;
 import sfo.agent.cli.share.UserCommands;
-import sfo.agent.cli.volume.CdpCommands;
 import sfo.agent.cli.volume.SnapshotCommands;
+import sfo.agent.cli.volume.VolumeCommands;
 
 /** The top-level commands, under the headings and in the order of {@code sfo -h}. */
 final class CommandSections {
@@ -49,17 +49,17 @@ final class CommandSections {
                     RecoveryCommands.Resolve.class,
                     HistoryCommands.History.class),
             new Section(
-                    "Shares and services",
+                    "Shares, jobs and services",
                     ShareCommands.class,
                     UserCommands.class,
                     DomainCommands.class,
                     ListClients.class,
                     TargetCommands.class,
                     UnitCommands.class,
-                    AutoCommands.class),
+                    JobCommands.class),
             new Section(
                     "Volumes and backups",
-                    CdpCommands.class,
+                    VolumeCommands.class,
                     SnapshotCommands.class,
                     BackupCommands.class,
                     RestoreCommand.class,

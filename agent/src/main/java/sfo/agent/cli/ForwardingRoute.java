@@ -51,21 +51,21 @@ final class ForwardingRoute {
             "target destroy",
             "service add",
             "service remove",
-            "auto create",
-            "auto set",
-            "auto run",
-            "auto adopt",
-            "auto enable",
-            "auto disable",
-            "auto destroy",
+            "job create",
+            "job set",
+            "job run",
+            "job adopt",
+            "job enable",
+            "job disable",
+            "job destroy",
             "snapshot create",
             "snapshot mount",
             "snapshot unmount",
             "snapshot restore",
             "snapshot abandon",
             "snapshot destroy",
-            "cdp create",
-            "cdp grow");
+            "volume create",
+            "volume grow");
 
     private static final List<String> SILENT = List.of("unreachable", "down", "absent");
 
@@ -174,17 +174,17 @@ final class ForwardingRoute {
                                         .findFirst()));
     }
 
-    /** Whether the arguments refer to this group. Some commands name only a service or a volume, without its group. */
+    /** Whether the arguments refer to this group. Some commands name only a job or a volume, without its group. */
     private static boolean isNamed(GroupDefinition group, String command, List<String> names) {
         if (names.isEmpty()) {
             return true;
         }
         String first = names.get(0);
-        if (command.startsWith("sfo auto") && names.size() == 1) {
+        if (command.startsWith("sfo job") && names.size() == 1) {
             return group.services().stream().anyMatch(service -> service.name().equals(first));
         }
         boolean onlyVolume =
-                (command.equals("sfo cdp grow") || command.startsWith("sfo snapshot")) && !first.contains("/");
+                (command.equals("sfo volume grow") || command.startsWith("sfo snapshot")) && !first.contains("/");
         return (onlyVolume && group.volume(first).isPresent()) || first.split("/", -1)[0].equals(group.name());
     }
 

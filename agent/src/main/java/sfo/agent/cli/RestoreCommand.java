@@ -43,8 +43,8 @@ import sfo.protocol.model.ShellWord;
 @Command(
         name = "restore",
         description = {
-            "Rebuild a group and its data on new appliances, from the copy of a sync service.",
-            "Run it on the appliance that is to be the group's home. Shares, targets and auto-services start only when the data is back. The copy is not changed. If the command is interrupted, repeat it."
+            "Rebuild a group and its data on new appliances, from the copy of a sync job.",
+            "Run it on the appliance that is to be the group's home. Shares, targets and jobs start only when the data is back. The copy is not changed. If the command is interrupted, repeat it."
         },
         footer = {
             "",
@@ -61,7 +61,7 @@ final class RestoreCommand extends OnGroup {
             required = true,
             paramLabel = "DESTINATION",
             description =
-                    "The destination of a sync service. The copies of other volumes are looked for where the group sent them; repeat the option if they have moved.")
+                    "The destination of a sync job. The copies of other volumes are looked for where the group sent them; repeat the option if they have moved.")
     List<String> from = new ArrayList<>();
 
     @Option(names = "--list", description = "List the states that the copy has kept, and change nothing.")
@@ -91,8 +91,7 @@ final class RestoreCommand extends OnGroup {
 
     @Option(
             names = "--disable-jobs",
-            description =
-                    "Leave the auto-services disabled. Use this for a rehearsal while the original group still runs.")
+            description = "Leave the jobs disabled. Use this for a rehearsal while the original group still runs.")
     boolean disableJobs;
 
     @Option(
@@ -352,9 +351,9 @@ final class RestoreCommand extends OnGroup {
                     .anyMatch(copy -> copy.manifest().service().name().equals(service.name()));
             if (!service.destination().isEmpty() && !resumes) {
                 warnings.add(ReasonCode.COPY_OMITS.warns(
-                        "auto-service " + service.name() + " does not write to " + service.destination()
+                        "job " + service.name() + " does not write to " + service.destination()
                                 + ", which belongs to the former volume",
-                        "when you have checked the data, run: sfo auto adopt " + group + " " + service.name()));
+                        "when you have checked the data, run: sfo job adopt " + group + " " + service.name()));
             }
         }
     }

@@ -56,12 +56,12 @@ final class SwitchCommands extends CommandGroup {
             description = {
                 "Run a read-only command on every member of GROUP, or on every appliance, and show the answers together.",
                 "The command is one of: status, members, check, plan, history, clients, version, group show, share list, target"
-                        + " list, auto list, auto show, cdp show, snapshot list, backup list, backup show, backup diff, checkpoint show,"
+                        + " list, job list, job show, volume show, snapshot list, backup list, backup show, backup diff, checkpoint show,"
                         + " cert show, alert list, plugin list.",
                 "The exit code is the highest of all appliances. An appliance that does not respond within 4 seconds"
                         + " counts as 6, and one with an older release as 3."
             },
-            footer = {"", "Examples:", "  sfo switch group version", "  sfo switch group g1 cdp show --json"})
+            footer = {"", "Examples:", "  sfo switch group version", "  sfo switch group g1 volume show --json"})
     static final class Group extends Subcommand {
         @Parameters(
                 arity = "1..*",
@@ -95,7 +95,7 @@ final class SwitchCommands extends CommandGroup {
             if (verbose) {
                 arguments.add("-v");
             }
-            RemoteCommand command = new RemoteCommand(arguments, width());
+            RemoteCommand command = new RemoteCommand(Aliases.forPeer(arguments), width());
             Operations operations = operations();
             PeerOperations peers = operations.peers();
             Map<String, CompletionStage<Reply>> remote = new HashMap<>();

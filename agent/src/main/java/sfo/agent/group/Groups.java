@@ -129,7 +129,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         this.context = context;
         this.self = context.getSelf();
         this.around = around;
-        // A witness has no mirrors or auto-services.
+        // A witness has no mirrors or jobs.
         this.mirrors = around.settings().witness()
                 ? context.getSystem().ignoreRef()
                 : context.spawn(Mirrors.create(around), "mirrors");

@@ -47,7 +47,7 @@ record HostFindings(GroupEnvironment around) {
     /**
      * @param served whether this appliance is the active one
      * @param owner the appliance with the group's claim; empty if this one knows of none
-     * @param destinations whether to open connections to the peers' ports, and to the destinations of the enabled auto-services
+     * @param destinations whether to open connections to the peers' ports, and to the destinations of the enabled jobs
      */
     CompletionStage<List<Reason>> of(
             GroupDefinition group,
@@ -124,8 +124,8 @@ record HostFindings(GroupEnvironment around) {
 
     private CompletableFuture<List<Reason>> destination(AutoService service) {
         Function<String, List<Reason>> unusable = why -> List.of(ReasonCode.DESTINATION_UNUSABLE.warns(
-                "auto-service " + service.name() + " cannot use " + service.destination() + " from " + around.self()
-                        + ": " + why,
+                "job " + service.name() + " cannot use " + service.destination() + " from " + around.self() + ": "
+                        + why,
                 Destination.parse(service.destination())
                         .login()
                         .map(login -> "as root on " + around.self() + ", check that this logs in without a prompt: ssh "

@@ -207,7 +207,7 @@ record ReplicaComparer(String self, State state, Comparison mirror, PeerSums pee
 
     private static HostException interrupted(Volume volume) {
         return new HostException("the mirror of volume " + volume.name()
-                + " was interrupted while the replicas were being compared; see: sfo cdp show " + volume.name());
+                + " was interrupted while the replicas were being compared; see: sfo volume show " + volume.name());
     }
 
     /**

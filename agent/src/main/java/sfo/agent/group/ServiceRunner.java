@@ -29,7 +29,7 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 
-/** Runs auto-services. A run may take days, so each gets its own thread and cannot starve a failover. */
+/** Runs jobs. A run may take days, so each gets its own thread and cannot starve a failover. */
 record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock clock) {
     private static final Logger log = LoggerFactory.getLogger(Services.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
@@ -67,7 +67,7 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
                     } catch (TakenAway notYet) {
                         return new Read(Optional.empty(), false, Failures.message(notYet));
                     } catch (HostException | RuntimeException e) {
-                        log.warn("auto-service {} of group {}: {}", service.name(), group, e.getMessage());
+                        log.warn("job {} of group {}: {}", service.name(), group, e.getMessage());
                         return new Read(Optional.empty(), true, Failures.message(e));
                     }
                 },
@@ -111,7 +111,7 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
         } catch (TakenAway e) {
             throw e;
         } catch (HostException | RuntimeException e) {
-            log.warn("auto-service {} of group {}: {}", service.name(), group, e.getMessage());
+            log.warn("job {} of group {}: {}", service.name(), group, e.getMessage());
             return Optional.of(Failures.message(e));
         }
     }
@@ -223,7 +223,7 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
         if (sides.comparable(group.name(), volume)) {
             return own + sides.compare(group, volume, goOn);
         }
-        String not = "the replicas were not compared: the standby's replica is not up to date; see: sfo cdp show "
+        String not = "the replicas were not compared: the standby's replica is not up to date; see: sfo volume show "
                 + volume.name();
         if (own.isEmpty()) {
             throw new HostException(not);

@@ -37,7 +37,7 @@ import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 
 /**
- * Runs the auto-services of the groups that this appliance serves, as scheduled by the {@link Timetable}. Each
+ * Runs the jobs of the groups that this appliance serves, as scheduled by the {@link Timetable}. Each
  * service's history is stored on its volume, so the history survives a failover.
  */
 public final class Services extends AbstractBehavior<Services.Command> {
@@ -290,7 +290,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
                     Optional.ofNullable(known.get(key)).map(Known::trouble).orElse("");
             c.reply()
                     .complete(Answer.refused(
-                            "auto-services of group " + c.group() + " have not resumed on this appliance"
+                            "jobs of group " + c.group() + " have not resumed on this appliance"
                                     + (trouble.isEmpty() ? "" : ": " + trouble) + "; see: sfo status " + c.group(),
                             List.of()));
             return this;
@@ -327,17 +327,13 @@ public final class Services extends AbstractBehavior<Services.Command> {
                 .filter(r -> r.outcome() == ServiceRun.Outcome.FAILED)
                 .ifPresent(r -> getContext()
                         .getLog()
-                        .warn(
-                                "auto-service {} of group {}: {}",
-                                c.key().name(),
-                                c.key().group(),
-                                r.text()));
+                        .warn("job {} of group {}: {}", c.key().name(), c.key().group(), r.text()));
         return startDue();
     }
 
     private static Answer answer(Ended c) {
         ServiceRun run = c.history().last().orElseThrow();
-        String what = "auto-service " + c.key().name();
+        String what = "job " + c.key().name();
         return run.outcome() == ServiceRun.Outcome.DONE
                 ? Answer.done(what + ": " + run.text(), run)
                 : Answer.of(

@@ -1,6 +1,6 @@
 /**
  * The actors of the groups: one GroupMember per group for its definition, claims and heartbeats, and the supervisors of
- * mirrors and auto-services.
+ * mirrors and jobs.
  */
 @NullMarked
 package sfo.agent.group;

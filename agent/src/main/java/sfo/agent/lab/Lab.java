@@ -34,7 +34,7 @@ public interface Lab extends AutoCloseable {
         return Stream.of(
                         "group create %1$s --member a --member b --home a --nic a=eth0 --nic b=eth0 --address %2$s/24"
                                 + " --gateway 10.77.0.254 -y",
-                        "cdp create %1$s/tank --size 256M",
+                        "volume create %1$s/tank --size 256M",
                         "share create %1$s n --nfs --volume tank --path data --client 10.77.0.0/24",
                         "share create %1$s s --smb --guest --volume tank --path data --client 10.77.0.0/24")
                 .map(line -> List.of(line.formatted(GROUP, ADDRESS).split(" ")))

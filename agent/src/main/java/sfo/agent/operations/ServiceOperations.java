@@ -8,10 +8,10 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 
-/** Manages and runs auto-services. */
+/** Manages and runs jobs. */
 public interface ServiceOperations {
 
-    /** Lists the auto-services of all groups, with their runs if the group is active here. */
+    /** Lists the jobs of all groups, with their runs if the group is active here. */
     CompletionStage<List<Views.ServiceView>> listServices();
 
     CompletionStage<Answer> createService(Requests.NewService service, Requests.Operator by);

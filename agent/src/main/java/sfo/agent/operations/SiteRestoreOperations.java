@@ -69,7 +69,7 @@ public interface SiteRestoreOperations {
     /** Restores the data, and then starts the shares and targets. */
     CompletionStage<Answer> fill(Source source, Requests.Operator by, Consumer<Progress> progress);
 
-    /** Adds the auto-services and ends the restore. */
+    /** Adds the jobs and ends the restore. */
     CompletionStage<Answer> finish(
             Source source, boolean startJobs, List<SiteCopies.Copy> takenOver, Requests.Operator by);
 }

@@ -63,7 +63,7 @@ public final class SupportBundle {
             Map.entry("plugins.json", "plugin list --json"),
             Map.entry("status.txt", "status -v"),
             Map.entry("members.json", "members --json"),
-            Map.entry("volumes.json", "cdp show --json"));
+            Map.entry("volumes.json", "volume show --json"));
 
     /** An item that could not be collected. */
     public record Missing(String item, String reason) {}

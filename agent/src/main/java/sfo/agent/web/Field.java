@@ -13,7 +13,7 @@ import sfo.protocol.model.Rights;
 
 /** A field of a {@link StorageAction}. The command validates its value; this only keeps it from meaning more than it should. */
 enum Field {
-    NAME("share", "SMB share", "NFS share", "user", "target", "snapshot", "auto-service"),
+    NAME("share", "SMB share", "NFS share", "user", "target", "snapshot", "job"),
     VOLUME,
     PROTOCOL,
     PATH("directory"),

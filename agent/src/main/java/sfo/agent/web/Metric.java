@@ -49,10 +49,9 @@ enum Metric {
     VOLUME_REQUEST_SECONDS_TOTAL("The sum of the durations of those reads and writes", "group", "volume"),
     BACKUP_VALID("1 if the newest config backup is valid", "source", "stored_on"),
     BACKUP_TIMESTAMP_SECONDS("When the newest config backup was made, if it is valid", "source", "stored_on"),
-    SERVICE_LAST_RUN_SUCCESS("1 if the last finished run of the auto-service succeeded", "group", "service"),
-    SERVICE_LAST_SUCCESS_TIMESTAMP_SECONDS(
-            "When the last successful run of the auto-service began", "group", "service"),
-    SERVICE_OVERDUE("1 if the snapshot or copy of the enabled auto-service is overdue", "group", "service"),
+    SERVICE_LAST_RUN_SUCCESS("1 if the last finished run of the job succeeded", "group", "service"),
+    SERVICE_LAST_SUCCESS_TIMESTAMP_SECONDS("When the last successful run of the job began", "group", "service"),
+    SERVICE_OVERDUE("1 if the snapshot or copy of the enabled job is overdue", "group", "service"),
     OPERATION_IN_PROGRESS("1 while an operation on the group is open", "group"),
     OPERATION_DURATION_SECONDS("The duration of the last operation of this kind", "group", "operation"),
     OPERATION_END_TIMESTAMP_SECONDS("When the last operation of this kind ended", "group", "operation"),

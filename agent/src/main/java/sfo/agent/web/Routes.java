@@ -67,10 +67,11 @@ public record Routes(
             Map.entry("history 1", "history"),
             Map.entry("check 1", "check"),
             Map.entry("plan 1", "plan"),
-            Map.entry("volumes 0", "cdp show"),
+            Map.entry("volumes 0", "volume show"),
             Map.entry("shares 0", "share list"),
             Map.entry("targets 0", "target list"),
-            Map.entry("services 0", "auto list"),
+            Map.entry("services 0", "job list"),
+            // Sent to the active appliance, whose release may know only this name of the command.
             Map.entry("services 1", "auto list"),
             Map.entry("clients 1", "clients"),
             Map.entry(SNAPSHOTS, "snapshot list"),

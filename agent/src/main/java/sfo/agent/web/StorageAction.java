@@ -58,12 +58,12 @@ record StorageAction(String command, List<Field> fields) {
                     of("snapshot browse", Field.VOLUME, Field.PATH, Field.START),
                     of("snapshot restore", Field.VOLUME, Field.PATH, Field.TO),
                     of("snapshot destroy", Field.VOLUME),
-                    of("auto create --snap", Field.VOLUME, Field.SCHEDULE, Field.KEEP),
-                    of("auto set", Field.SCHEDULE, Field.KEEP, Field.KEEP_DAYS),
-                    of("auto destroy"),
-                    of("auto run"),
-                    of("auto enable"),
-                    of("auto disable"))
+                    of("job create --snap", Field.VOLUME, Field.SCHEDULE, Field.KEEP),
+                    of("job set", Field.SCHEDULE, Field.KEEP, Field.KEEP_DAYS),
+                    of("job destroy"),
+                    of("job run"),
+                    of("job enable"),
+                    of("job disable"))
             .collect(Collectors.toMap(StorageAction::name, action -> action));
 
     private static StorageAction of(String command, Field... fields) {
@@ -75,8 +75,9 @@ record StorageAction(String command, List<Field> fields) {
         return Optional.ofNullable(ALL.get(name));
     }
 
+    /** The name in the HTTP API, where the actions on jobs begin with {@code auto}. */
     private String name() {
-        return command.replaceFirst(" --.*", "").replace(' ', '-');
+        return command.replaceFirst(" --.*", "").replaceFirst("^job ", "auto ").replace(' ', '-');
     }
 
     /** @param more options of the dashboard's own */

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.cli.command.Session;
 import sfo.agent.operations.PeerOperations;
@@ -111,6 +112,28 @@ class CommandForwarderTest {
     void otherCommandsRunLocally(String line) {
         type(FakeConsole.script(), line);
         assertThat(sent).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "job disable g1 nightly, auto disable g1 nightly",
+        "job disable nightly, auto disable nightly",
+        "auto disable nightly, auto disable nightly",
+        "volume create g1/more --size 1G, cdp create g1/more --size 1G",
+        "cdp create g1/more --size 1G, cdp create g1/more --size 1G"
+    })
+    void aRenamedCommandIsSentUnderTheNameThatThePreviousReleaseKnows(String typed, String expected) {
+        standby.groups.set(
+                0,
+                FakeOperations.view(
+                        FakeOperations.G1.withServices(
+                                List.of(standby.services.getFirst().service())),
+                        "a"));
+
+        assertThat(type(FakeConsole.script(), typed)).isZero();
+        assertThat(sent.getFirst().start().orElseThrow().arguments()).containsExactly(expected.split(" ", -1));
+        assertThat(active.asked).hasSize(1);
+        assertThat(standby.asked).isEmpty();
     }
 
     @Test

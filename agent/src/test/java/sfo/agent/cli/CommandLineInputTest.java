@@ -46,14 +46,30 @@ class CommandLineInputTest {
         "help failover, failover -h",
         "help failover g1, failover -h",
         "help group create, group create -h",
-        "help volume create, cdp create -h",
+        "help cdp create, volume create -h",
+        "help auto, job -h",
         "help failback, undo -h",
         "help agent, agent -h",
         "help demo, demo -h",
-        "help create auto-snap, auto create -h"
+        "help create auto-snap, job create -h"
     })
     void helpShowsTheCommandsPage(String command, String equivalent) {
         assertThat(outputWithoutAgent(command)).contains("Exit codes:").isEqualTo(outputWithoutAgent(equivalent));
+    }
+
+    @Test
+    void helpLeadsWithADozenCommandsThatExist() {
+        String help = outputWithoutAgent("-h");
+        List<String> leading = Pattern.compile("(?m)^  sfo ([a-z ]*[a-z])")
+                .matcher(help.substring(0, help.indexOf("Status:")))
+                .results()
+                .map(command -> command.group(1).split(" {2}", 2)[0])
+                .toList();
+
+        assertThat(leading)
+                .hasSize(12)
+                .contains("status", "move", "failover", "share create")
+                .allSatisfy(name -> assertThat(outputWithoutAgent(name + " -h")).startsWith("sfo " + name + " "));
     }
 
     @Test
@@ -79,15 +95,17 @@ class CommandLineInputTest {
 
     @Test
     void aliasesAreListedAndRunTheSameCommand() {
-        assertThat(outputWithoutAgent("help")).contains("undo, failback", "cdp, volume", "--version");
+        assertThat(outputWithoutAgent("help")).contains("undo, failback", "volume, cdp", "job, auto", "--version");
         FakeOperations reference = new FakeOperations();
         console.types(reference, "undo g1");
-        console.types(reference, "cdp resync tank -y");
+        console.types(reference, "volume resync tank -y");
+        console.types(reference, "job disable g1 nightly");
 
         run("failback g1");
-        run("volume resync tank -y");
+        run("cdp resync tank -y");
+        run("auto disable g1 nightly");
 
-        assertThat(agent.asked).hasSize(2).isEqualTo(reference.asked);
+        assertThat(agent.asked).hasSize(3).isEqualTo(reference.asked);
     }
 
     @ParameterizedTest
@@ -99,7 +117,7 @@ class CommandLineInputTest {
         "failbak g1, sfo failback",
         "udno g1, sfo undo",
         "volmue show, sfo volume",
-        "volume craete, sfo cdp create",
+        "volume craete, sfo volume create",
         "group destory g1, sfo group destroy",
         "share lsit, sfo share list",
         "help grup, sfo group",
@@ -107,10 +125,10 @@ class CommandLineInputTest {
         "--verison, --version",
         "status --jsno, --json",
         "failover g1 --dryrun, --dry-run",
-        "cdp create g1/x --szie=1G, --size",
+        "volume create g1/x --szie=1G, --size",
         "share set g1 docs --no-geust, --no-guest",
         "group create g2 --fo1-nci a=eth0, --fo1-nic",
-        "auto create g1 x --scrub --ta @daily, --at"
+        "job create g1 x --scrub --ta @daily, --at"
     })
     void typoSuggestsTheNearestNameFirst(String command, String nearest) {
         assertThat(console.types(agent, command)).isEqualTo(2);
@@ -156,7 +174,7 @@ class CommandLineInputTest {
             G                    | 1.5T
             """)
     void rejectsInvalidSizes(String size, String hint) {
-        assertThat(console.types(agent, "cdp create g1/x --size " + size)).isEqualTo(2);
+        assertThat(console.types(agent, "volume create g1/x --size " + size)).isEqualTo(2);
         assertThat(console.err.toString()).contains('"' + size + '"', hint);
         assertThat(agent.asked).isEmpty();
     }
@@ -164,7 +182,7 @@ class CommandLineInputTest {
     @Test
     void roundsLunSizesButNotFileSizes() {
         run("target create g1 db --size 1.1G --size 17000001");
-        run("auto create g1 cold --tier --at @daily --to /archive --larger-than 1.5K");
+        run("job create g1 cold --tier --at @daily --to /archive --larger-than 1.5K");
 
         assertThat(agent.asked.get(0))
                 .isInstanceOfSatisfying(

@@ -152,57 +152,57 @@ class CommandRunnerTest {
             domain leave g1                         | group g1                | -y
             group set g1 --kernel smb               | "smb"                   | nfs or iscsi
             group set g1 --kernel iscsi             | does not serve yet      | vm
-            auto create g1 x --sync --at @daily --to zfs://v/b/c | "tank"     | sfo cdp create --fs zfs
-            auto create g1 x --at @daily            | exactly one             | --snap, --scrub, --sync and --tier
-            auto create g1 x --sync --tier --at @daily | exactly one          | --sync and --tier
-            auto create g1 x --snap --at @daily     | "0"                     | --keep or --keep-days
-            auto create g1 x --sync --at @daily     | ""                      | /DIRECTORY, HOST:/DIRECTORY
-            auto create g1 x --sync --at @daily --to -e | "-e"                | /DIRECTORY
-            auto create g1 x --sync --at @daily --to vault:x | "vault:x"      | rsync://HOST/MODULE
-            auto create g1 x --sync --at @daily --to /a/../b | "/a/../b"      | without '..'
-            auto create g1 x --sync --at noon --to /backup | "noon"           | a cron expression of five fields
-            auto create g1 x --sync --at @daily --zone Mars --to /b | "Mars"  | Europe/Berlin
-            auto create g1 x --sync --at @daily --to /b --path ../c | "../c"  | below the volume's root
-            auto create g1 x --sync --at @daily --to /b --keep 3 | retention  | for a --snap service
-            auto create g1 x --sync --at @daily --to /b --older-than 3 | selection | for a --tier service
-            auto create g1 x --tier --at @daily --to /b --delete --older-than 3 | "TIER" | SYNC
-            auto create g1 x --tier --at @daily --to /b | selection           | --older-than
-            auto create g1 x --tier --at @daily --to /b --larger-than big | "big" | a size such as 500K
-            auto create g1 x --sync --to /b         | --at                    | Missing required
-            auto create g1 x --sync --at @daily --to /b --volume y | "y"      | one of tank
-            auto create g9 x --sync --at @daily --to /b | "g9"                | one of g1
-            auto list g9                            | "g9"                    | one of g1
-            auto show nightlies                     | "nightlies"             | g1 nightly
-            auto run g2 nightly                     | "g2 nightly"            | g1 nightly
-            auto destroy nightly                    | auto-service nightly    | -y
-            cdp create g1/tank --size 1G            | "g1/tank"               | group g1
-            cdp create tank2 --size 1G              | "tank2"                 | GROUP/VOLUME
-            cdp create g1/x --size 1M               | "1M"                    | at least 16M
-            cdp create g1/x --size 9999999999P      | "9999999999P"           | 64-bit
-            cdp create g1/x --size 1G --fs ntfs     | "ntfs"                  | ext4, xfs, btrfs, zfs
-            cdp create g1/x --size 1G --backing c=/dev/sdb | "c=/dev/sdb"     | one of a, b
-            cdp create g1/x --btrfs /srv            | "/srv"                  | /srv/pool/home
-            cdp create g1/x --btrfs /srv/x --size 1G | "1G"                   | --btrfs
-            cdp create g1/x --iscsi t9,iqn.2026-01.x:y --size 1G | "t9,iqn.2026-01.x:y" | 10.78.0.9,iqn.
-            cdp create g1/x --iscsi 10.0.0.9,iqn.2026-01.x:y,200 --size 1G | "10.0.0.9,iqn.2026-01.x:y,200" | 199
-            cdp create g1/x --shared /dev/disk/x --iscsi 10.0.0.9,iqn.2026-01.x:y --size 1G | "/dev/disk/x" | exclude each other
-            cdp create g1/x --btrfs /srv/x --fs zfs | "/srv/x"                | --fs zfs
-            cdp create g1/x --zfs tank              | "tank"                  | tank/home
-            cdp create g1/x --zfs /tank/x           | "/tank/x"               | tank/home
-            cdp create g1/x --zfs tank/../x         | "tank/../x"             | tank/home
-            cdp create g1/x --zfs tank/x@y          | "tank/x@y"              | tank/home
-            cdp create g1/x --zfs tank/x --size 1G  | "1G"                    | --zfs
-            cdp create g1/x --zfs tank/x --btrfs /srv/x | "tank/x"            | exclude each other
-            cdp create g1/x                         | --size                  | 100G
-            cdp create g1/x --drbd r9               | --size                  | 100G
-            cdp create g1 --drbd web-1              | "g1"                    | pattern with * or ?
-            cdp create g1 --drbd wep-*              | "wep-*"                 | web-1, web-2
-            cdp create g1 --drbd web-* --size 1G    | pattern                 | --dry-run
-            cdp found g9                            | "g9"                    | one of g1
+            job create g1 x --sync --at @daily --to zfs://v/b/c | "tank"     | sfo volume create --fs zfs
+            job create g1 x --at @daily            | exactly one             | --snap, --scrub, --sync and --tier
+            job create g1 x --sync --tier --at @daily | exactly one          | --sync and --tier
+            job create g1 x --snap --at @daily     | "0"                     | --keep or --keep-days
+            job create g1 x --sync --at @daily     | ""                      | /DIRECTORY, HOST:/DIRECTORY
+            job create g1 x --sync --at @daily --to -e | "-e"                | /DIRECTORY
+            job create g1 x --sync --at @daily --to vault:x | "vault:x"      | rsync://HOST/MODULE
+            job create g1 x --sync --at @daily --to /a/../b | "/a/../b"      | without '..'
+            job create g1 x --sync --at noon --to /backup | "noon"           | a cron expression of five fields
+            job create g1 x --sync --at @daily --zone Mars --to /b | "Mars"  | Europe/Berlin
+            job create g1 x --sync --at @daily --to /b --path ../c | "../c"  | below the volume's root
+            job create g1 x --sync --at @daily --to /b --keep 3 | retention  | for a --snap job
+            job create g1 x --sync --at @daily --to /b --older-than 3 | selection | for a --tier job
+            job create g1 x --tier --at @daily --to /b --delete --older-than 3 | "TIER" | SYNC
+            job create g1 x --tier --at @daily --to /b | selection           | --older-than
+            job create g1 x --tier --at @daily --to /b --larger-than big | "big" | a size such as 500K
+            job create g1 x --sync --to /b         | --at                    | Missing required
+            job create g1 x --sync --at @daily --to /b --volume y | "y"      | one of tank
+            job create g9 x --sync --at @daily --to /b | "g9"                | one of g1
+            job list g9                            | "g9"                    | one of g1
+            job show nightlies                     | "nightlies"             | g1 nightly
+            job run g2 nightly                     | "g2 nightly"            | g1 nightly
+            job destroy nightly                    | job nightly    | -y
+            volume create g1/tank --size 1G            | "g1/tank"               | group g1
+            volume create tank2 --size 1G              | "tank2"                 | GROUP/VOLUME
+            volume create g1/x --size 1M               | "1M"                    | at least 16M
+            volume create g1/x --size 9999999999P      | "9999999999P"           | 64-bit
+            volume create g1/x --size 1G --fs ntfs     | "ntfs"                  | ext4, xfs, btrfs, zfs
+            volume create g1/x --size 1G --backing c=/dev/sdb | "c=/dev/sdb"     | one of a, b
+            volume create g1/x --btrfs /srv            | "/srv"                  | /srv/pool/home
+            volume create g1/x --btrfs /srv/x --size 1G | "1G"                   | --btrfs
+            volume create g1/x --iscsi t9,iqn.2026-01.x:y --size 1G | "t9,iqn.2026-01.x:y" | 10.78.0.9,iqn.
+            volume create g1/x --iscsi 10.0.0.9,iqn.2026-01.x:y,200 --size 1G | "10.0.0.9,iqn.2026-01.x:y,200" | 199
+            volume create g1/x --shared /dev/disk/x --iscsi 10.0.0.9,iqn.2026-01.x:y --size 1G | "/dev/disk/x" | exclude each other
+            volume create g1/x --btrfs /srv/x --fs zfs | "/srv/x"                | --fs zfs
+            volume create g1/x --zfs tank              | "tank"                  | tank/home
+            volume create g1/x --zfs /tank/x           | "/tank/x"               | tank/home
+            volume create g1/x --zfs tank/../x         | "tank/../x"             | tank/home
+            volume create g1/x --zfs tank/x@y          | "tank/x@y"              | tank/home
+            volume create g1/x --zfs tank/x --size 1G  | "1G"                    | --zfs
+            volume create g1/x --zfs tank/x --btrfs /srv/x | "tank/x"            | exclude each other
+            volume create g1/x                         | --size                  | 100G
+            volume create g1/x --drbd r9               | --size                  | 100G
+            volume create g1 --drbd web-1              | "g1"                    | pattern with * or ?
+            volume create g1 --drbd wep-*              | "wep-*"                 | web-1, web-2
+            volume create g1 --drbd web-* --size 1G    | pattern                 | --dry-run
+            volume found g9                            | "g9"                    | one of g1
             group set g1 --no-pattern web-*         | "web-*"                 | has none
             group set g1 --no-pattern x -m auto     | --no-pattern            | one change at a time
-            cdp enable tonk                         | "tonk"                  | g1/tank
-            cdp show tonk                           | "tonk"                  | g1/tank
+            volume enable tonk                         | "tonk"                  | g1/tank
+            volume show tonk                           | "tonk"                  | g1/tank
             backup show a x1                        | "x1"                    | sfo backup list
             group                                   | expected one of         | create
             """)
@@ -389,7 +389,7 @@ class CommandRunnerTest {
 
     @Test
     void aSubvolumeIsAsynchronousAndHasNoSize() {
-        script.types(agent, "cdp create g1/home --btrfs /srv/pool/home");
+        script.types(agent, "volume create g1/home --btrfs /srv/pool/home");
         assertThat(agent.asked)
                 .containsExactly(new Requests.NewVolume(
                         "g1",
@@ -403,11 +403,12 @@ class CommandRunnerTest {
 
     @Test
     void patternAddsAllMatchingStorage() {
-        assertThat(script.types(agent, "cdp create g1 --drbd web-* --fs xfs --dry-run"))
+        assertThat(script.types(agent, "volume create g1 --drbd web-* --fs xfs --dry-run"))
                 .isZero();
         assertThat(((Requests.NewVolumes) agent.asked.remove(0)).dryRun()).isTrue();
-        assertThat(script.out.toString()).contains("2 volumes", "sfo cdp create g1/web-2");
-        assertThat(script.types(agent, "cdp create g1 --drbd web-* --fs xfs")).isZero();
+        assertThat(script.out.toString()).contains("2 volumes", "sfo volume create g1/web-2");
+        assertThat(script.types(agent, "volume create g1 --drbd web-* --fs xfs"))
+                .isZero();
         Requests.NewVolumes asked = (Requests.NewVolumes) agent.asked.get(0);
         assertThat(asked.pattern()).contains("drbd:web-*");
         assertThat(asked.volumes())
@@ -423,14 +424,14 @@ class CommandRunnerTest {
                         Volume.LinkLoss.SOLO,
                         Map.of("a", "drbd:web-1", "b", "drbd:web-1")));
         agent.resources = List.of(new Views.FoundView("drbd:web-9", 0, "", "down", "it is not up", false));
-        assertThat(script.types(agent, "cdp create g1 --drbd web-*")).isEqualTo(3);
+        assertThat(script.types(agent, "volume create g1 --drbd web-*")).isEqualTo(3);
         assertThat(script.err.toString()).contains("drbd:web-9: it is not up");
         assertThat(agent.asked).hasSize(1);
     }
 
     @Test
     void usesTheDrbdResourceSizeAndForgetsAPattern() {
-        script.types(agent, "cdp create g1/db --drbd web-2");
+        script.types(agent, "volume create g1/db --drbd web-2");
         assertThat(((Requests.NewVolume) agent.asked.get(0)).bytes()).isEqualTo(20L << 30);
         agent.groups.set(0, FakeOperations.view(FakeOperations.G1.withPatterns(List.of("drbd:web-*")), "a"));
         assertThat(script.types(agent, "group set g1 --no-pattern drbd:web-*")).isZero();
@@ -439,7 +440,7 @@ class CommandRunnerTest {
 
     @Test
     void listsDiscoveredStorageWithCommandsAndScanErrors() {
-        assertThat(script.types(agent, "cdp found")).isZero();
+        assertThat(script.types(agent, "volume found")).isZero();
         assertThat(script.out.toString()).isEqualTo("""
                 FOUND       SIZE  FS  STATE                VOLUME
                 drbd:web-1  10G   -   Secondary, UpToDate  not added
@@ -447,18 +448,18 @@ class CommandRunnerTest {
                 could not be listed: zpool: zpool list does not answer
 
                 To add to the group, run:
-                  sfo cdp create g1/web-1 --drbd web-1
-                  sfo cdp create g1/web-2 --drbd web-2
+                  sfo volume create g1/web-1 --drbd web-1
+                  sfo volume create g1/web-2 --drbd web-2
                 """);
         agent.groups.clear();
-        assertThat(script.types(agent, "cdp found")).isZero();
-        assertThat(script.out.toString()).contains("  sfo cdp create GROUP/web-1 --drbd web-1\n");
+        assertThat(script.types(agent, "volume found")).isZero();
+        assertThat(script.out.toString()).contains("  sfo volume create GROUP/web-1 --drbd web-1\n");
     }
 
     @Test
     void convertsALunToItsUdevPath() {
-        script.types(agent, "cdp create g1/x --size 1G --iscsi 10.78.0.9,iqn.2026-01.test:vm");
-        script.types(agent, "cdp create g1/y --size 1G --iscsi 10.78.0.9:3261,iqn.2026-01.test:vm,12");
+        script.types(agent, "volume create g1/x --size 1G --iscsi 10.78.0.9,iqn.2026-01.test:vm");
+        script.types(agent, "volume create g1/y --size 1G --iscsi 10.78.0.9:3261,iqn.2026-01.test:vm,12");
         assertThat(agent.asked)
                 .extracting(asked -> ((Requests.NewVolume) asked).backing().get("b"))
                 .containsExactly(
@@ -468,7 +469,7 @@ class CommandRunnerTest {
 
     @Test
     void aDatasetIsAsynchronousAndHasNoSize() {
-        script.types(agent, "cdp create g1/home --zfs tank/vm/home");
+        script.types(agent, "volume create g1/home --zfs tank/vm/home");
         assertThat(agent.asked)
                 .containsExactly(new Requests.NewVolume(
                         "g1",
@@ -485,8 +486,9 @@ class CommandRunnerTest {
         script.types(agent, "share create g1 build --nfs --path build --client 10.77.0.0/24 --read-only");
         script.types(agent, "share set g1 docs --no-guest --everyone");
         script.types(
-                agent, "cdp create g1/new --size 2T --fs xfs --mode async --on-link-loss block --backing b=/dev/sdc");
-        script.types(agent, "cdp resync tank -y");
+                agent,
+                "volume create g1/new --size 2T --fs xfs --mode async --on-link-loss block --backing b=/dev/sdc");
+        script.types(agent, "volume resync tank -y");
 
         assertThat(agent.asked)
                 .containsExactly(
@@ -647,12 +649,12 @@ class CommandRunnerTest {
                 "--delete");
         script.types(
                 agent,
-                "auto create g1 cold --tier --at @weekly --zone UTC --to /archive --older-than 180 --larger-than 10M"
+                "job create g1 cold --tier --at @weekly --zone UTC --to /archive --older-than 180 --larger-than 10M"
                         + " --pattern *.iso");
-        script.types(agent, "auto disable nightly");
-        script.types(agent, "auto enable g1 nightly");
-        script.types(agent, "auto run nightly");
-        script.types(agent, "auto destroy g1 nightly -y");
+        script.types(agent, "job disable nightly");
+        script.types(agent, "job enable g1 nightly");
+        script.types(agent, "job run nightly");
+        script.types(agent, "job destroy g1 nightly -y");
         assertThat(script.err.toString()).isEmpty();
         AutoService offsite = new AutoService(
                 "offsite",
@@ -694,19 +696,19 @@ class CommandRunnerTest {
 
     @Test
     void autoServicesAreShownWithTheirLastRuns() throws Exception {
-        assertThat(script.types(agent, "auto list g1")).isZero();
+        assertThat(script.types(agent, "job list g1")).isZero();
         assertThat(script.out.toString())
                 .containsPattern("g1 +nightly +snap +tank +waiting +2026-11-22T13:00:00Z +failed on a 2h 0m\\s+ago")
                 .containsPattern("no\\s+space\\s+left");
         FakeConsole none = FakeConsole.script();
         none.types(agent, "show auto-tier");
-        assertThat(none.out.toString()).contains("sfo auto create").doesNotContain("nightly");
+        assertThat(none.out.toString()).contains("sfo job create").doesNotContain("nightly");
         FakeConsole one = FakeConsole.script();
-        one.types(agent, "auto show nightly");
+        one.types(agent, "job show nightly");
         assertThat(one.out.toString())
                 .contains("0 3 * * * Europe/Berlin", "at most 14, none older than 30 days", "failed on a", "1.00 s");
         FakeConsole json = FakeConsole.script();
-        json.types(agent, "auto show nightly --json");
+        json.types(agent, "job show nightly --json");
         JsonNode view = Json.MAPPER.readTree(json.out.toString());
         assertThat(view.path("state").asText()).isEqualTo("WAITING");
         assertThat(view.path("service").path("retention").path("count").asInt()).isEqualTo(14);
@@ -824,15 +826,15 @@ class CommandRunnerTest {
             Map.entry("user list", "g1"),
             Map.entry("user remove", "g1 alice"),
             Map.entry("domain leave", "g1"),
-            Map.entry("auto list", "g1"),
-            Map.entry("auto show", "g1 nightly"),
-            Map.entry("auto create", "g1 offsite --sync --volume tank --at @daily --to /backup"),
-            Map.entry("auto run", "nightly"),
-            Map.entry("auto enable", "nightly"),
-            Map.entry("auto disable", "nightly"),
-            Map.entry("auto destroy", "nightly"),
-            Map.entry("cdp create", "g1/new --size 1G"),
-            Map.entry("cdp show", "tank"),
+            Map.entry("job list", "g1"),
+            Map.entry("job show", "g1 nightly"),
+            Map.entry("job create", "g1 offsite --sync --volume tank --at @daily --to /backup"),
+            Map.entry("job run", "nightly"),
+            Map.entry("job enable", "nightly"),
+            Map.entry("job disable", "nightly"),
+            Map.entry("job destroy", "nightly"),
+            Map.entry("volume create", "g1/new --size 1G"),
+            Map.entry("volume show", "tank"),
             Map.entry("snapshot list", "g1"),
             Map.entry("snapshot abandon", "tank"),
             Map.entry("snapshot create", "g1/tank monday"),
@@ -841,11 +843,11 @@ class CommandRunnerTest {
             Map.entry("snapshot unmount", "g1/tank monday"),
             Map.entry("snapshot restore", "g1/tank monday"),
             Map.entry("snapshot destroy", "g1/tank monday"),
-            Map.entry("cdp found", "g1"),
-            Map.entry("cdp enable", "tank"),
-            Map.entry("cdp disable", "tank"),
-            Map.entry("cdp resync", "tank"),
-            Map.entry("cdp encrypt", "tank"),
+            Map.entry("volume found", "g1"),
+            Map.entry("volume enable", "tank"),
+            Map.entry("volume disable", "tank"),
+            Map.entry("volume resync", "tank"),
+            Map.entry("volume encrypt", "tank"),
             Map.entry("drill", "g1"),
             Map.entry("service add", "g1 web"),
             Map.entry("service list", ""),
@@ -853,17 +855,17 @@ class CommandRunnerTest {
             Map.entry("alert list", ""),
             Map.entry("alert test", ""),
             Map.entry("clients", "g1"),
-            Map.entry("cdp grow", "tank --size +1G"),
+            Map.entry("volume grow", "tank --size +1G"),
             Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
             Map.entry("target resolve", "g1 vm --lun 1 --use restored"),
             Map.entry("share show", "g1 docs"),
             Map.entry("share close", "g1 tank/docs/offer.docx"),
             Map.entry("share reopen", "g1"),
             Map.entry("share end-grace", "g1"),
-            Map.entry("auto adopt", "g1 nightly"),
-            Map.entry("auto set", "g1 nightly --secrets"),
-            Map.entry("cdp convert", "tank"),
-            Map.entry("cdp destroy", "tank"),
+            Map.entry("job adopt", "g1 nightly"),
+            Map.entry("job set", "g1 nightly --secrets"),
+            Map.entry("volume convert", "tank"),
+            Map.entry("volume destroy", "tank"),
             Map.entry("backup now", ""),
             Map.entry("backup list", ""),
             Map.entry("backup show", "a 17"),
@@ -899,23 +901,23 @@ class CommandRunnerTest {
             "domain leave",
             "plugin install",
             "plugin remove",
-            "auto destroy",
+            "job destroy",
             "service remove",
-            "cdp disable",
-            "cdp resync",
-            "cdp encrypt",
+            "volume disable",
+            "volume resync",
+            "volume encrypt",
             "snapshot restore",
             "snapshot abandon",
             "snapshot destroy",
-            "cdp grow",
-            "cdp convert",
+            "volume grow",
+            "volume convert",
             "target grow",
             "target resolve",
             "share close",
             "share reopen",
             "share end-grace",
-            "auto adopt",
-            "cdp destroy");
+            "job adopt",
+            "volume destroy");
 
     private static final Set<String> LEAD_TO_OTHERS = Set.of(
             "",
@@ -924,9 +926,9 @@ class CommandRunnerTest {
             "user",
             "domain",
             "target",
-            "auto",
+            "job",
             "service",
-            "cdp",
+            "volume",
             "snapshot",
             "backup",
             "checkpoint",

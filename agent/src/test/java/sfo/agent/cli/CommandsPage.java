@@ -43,9 +43,6 @@ final class CommandsPage {
             "show auto-cdp tank",
             "create auto-snap",
             "show auto-snap",
-            "show auto-scrub",
-            "show auto-sync",
-            "show auto-tier",
             "show auto-sync offsite",
             "setup auto-sync offsite run",
             "setup auto-sync offsite enable",
@@ -70,12 +67,14 @@ final class CommandsPage {
                 "commands",
                 String.join("\n", commands.stream().map(this::section).toList()));
         sections.put("exit-codes", exitCodes(root));
-        sections.put(
-                "nmc",
-                table(
-                        List.of("NMC form", "Equivalent"),
-                        NMC_FORMS.stream().map(CommandsPage::nmc).toList()));
         return sections;
+    }
+
+    /** The table in nexentastor.md. */
+    static String nmcForms() {
+        return table(
+                List.of("NMC form", "Equivalent"),
+                NMC_FORMS.stream().map(CommandsPage::nmc).toList());
     }
 
     private static List<CommandSpec> descendants(CommandSpec parent) {

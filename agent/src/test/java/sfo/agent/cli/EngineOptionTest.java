@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import sfo.protocol.control.Requests;
 
 class EngineOptionTest {
-    private static final String CREATE = "cdp create g1/x --engine drbd --backing a=/dev/sdb ";
+    private static final String CREATE = "volume create g1/x --engine drbd --backing a=/dev/sdb ";
 
     private final FakeOperations agent = new FakeOperations();
     private final FakeConsole script = FakeConsole.script();
@@ -26,9 +26,9 @@ class EngineOptionTest {
 
     @Test
     void aConversionNeedsConsentAndItsDryRunDoesNot() {
-        assertThat(script.types(agent, "cdp convert tank")).isNotZero();
-        assertThat(script.types(agent, "cdp convert tank --dry-run")).isZero();
-        assertThat(script.types(agent, "cdp convert tank -y")).isZero();
+        assertThat(script.types(agent, "volume convert tank")).isNotZero();
+        assertThat(script.types(agent, "volume convert tank --dry-run")).isZero();
+        assertThat(script.types(agent, "volume convert tank -y")).isZero();
         assertThat(agent.asked).containsExactly("convert g1/tank as a dry run", "convert g1/tank");
     }
 

@@ -10,7 +10,7 @@ import sfo.protocol.model.Volume;
 
 /** Tests {@code --keep-data}. The fake agent runs on b and finds a 1 GiB pool named "old" on every device. */
 class KeepDataTest {
-    private static final String CREATE = "cdp create g1/x --keep-data --backing b=/dev/sdb";
+    private static final String CREATE = "volume create g1/x --keep-data --backing b=/dev/sdb";
 
     private final FakeOperations agent = new FakeOperations();
     private final FakeConsole script = FakeConsole.script();
@@ -42,7 +42,8 @@ class KeepDataTest {
     void aDryRunAsksTheAgentToCheck() {
         assertThat(script.types(agent, CREATE + " --size 1G --fs zfs --dry-run"))
                 .isZero();
-        assertThat(script.types(agent, "cdp create g1/x --size 1G --dry-run")).isZero();
+        assertThat(script.types(agent, "volume create g1/x --size 1G --dry-run"))
+                .isZero();
         assertThat(agent.asked).hasSize(2);
         assertOnlyChecked();
     }
@@ -56,7 +57,7 @@ class KeepDataTest {
             g1 --drbd web-*                     | pattern
             """)
     void conflictingOptionsAreRejected(String arguments, String message) {
-        assertThat(script.types(agent, "cdp create " + arguments + " --keep-data -y"))
+        assertThat(script.types(agent, "volume create " + arguments + " --keep-data -y"))
                 .isEqualTo(2);
         assertThat(script.err.toString()).contains(message);
         assertThat(agent.asked).isEmpty();

@@ -20,8 +20,8 @@ class RecordedCommandTest {
                 "user remove g1 alice -y --reason left | g1 | user remove | left (sfo user remove g1 alice)",
                 "user set g1 alice --group x --group y --json | g1 | user set | sfo user set g1 alice --group x --group y",
                 "snapshot create g1/tank monday | g1 | snapshot create | sfo snapshot create g1/tank monday",
-                "auto disable g1 nightly | g1 | auto disable | sfo auto disable g1 nightly",
-                "auto disable nightly | '' | auto disable | sfo auto disable nightly",
+                "job disable g1 nightly | g1 | job disable | sfo job disable g1 nightly",
+                "job disable nightly | '' | job disable | sfo job disable nightly",
                 "alert set --webhook https://chat.test/hunter2 | '' | alert set | sfo alert set --webhook ..."
             })
     void aChangeIsRecordedWithoutItsSecrets(String line, String group, String kind, String reason) {
@@ -47,7 +47,7 @@ class RecordedCommandTest {
                 "help",
                 "snapshot browse g1/tank monday",
                 "clients g1",
-                "cdp found g1",
+                "volume found g1",
                 "user remove -h",
                 "user remove g1 alice --dry-run",
                 "user remove g1 alice",

@@ -41,6 +41,11 @@ class ReferencePagesTest {
     }
 
     @Test
+    void nexentaStorPageIsUpToDate() throws IOException {
+        assertUpToDate("nexentastor.md", Map.of("nmc", CommandsPage.nmcForms()));
+    }
+
+    @Test
     void settingsPageIsUpToDate() throws IOException {
         Map<String, String> sections = new LinkedHashMap<>();
         for (SettingsKey.Area area : SettingsKey.Area.values()) {

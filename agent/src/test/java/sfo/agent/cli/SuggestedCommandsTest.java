@@ -55,8 +55,8 @@ class SuggestedCommandsTest {
     @ValueSource(
             strings = {
                 "share remove",
-                "cdp create g1 tank",
-                "cdp show g1 tank",
+                "volume create g1 tank",
+                "volume show g1 tank",
                 "failover g1 --force",
                 "share destroy g1 s t"
             })

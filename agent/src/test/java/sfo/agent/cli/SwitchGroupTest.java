@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -145,6 +146,25 @@ class SwitchGroupTest {
         assertThat(output.exit()).isEqualTo(3);
         assertThat(output.err()).startsWith("Only these read-only commands");
         assertThat(b.asked).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"volume show, cdp show", "cdp show, cdp show", "job list, auto list", "auto list, auto list"})
+    void aRenamedCommandIsSentUnderTheNameThatThePreviousReleaseKnows(String typed, String expected)
+            throws IOException {
+        serve(
+                "old",
+                List.of(new PeerEndpoint<>(
+                        RemoteCommand.PATH,
+                        RemoteCommand.class,
+                        (caller, command) ->
+                                new RemoteCommand.Output(0, "got " + String.join(" ", command.arguments()), ""))));
+
+        assertThat(script.types(a, "switch group " + typed))
+                .as("%s", script.out)
+                .isZero();
+
+        assertThat(script.out).contains("got " + expected);
     }
 
     @Test

@@ -204,7 +204,7 @@ class ServicesTest {
         Answer answer = run(a, "s").join();
         assertThat(volume.did).as("what has expired makes room all the same").hasSize(2);
         assertThat(answer.exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
-        assertThat(answer.text()).contains("auto-service s failed: no space left");
+        assertThat(answer.text()).contains("job s failed: no space left");
         assertThat(outcome("s")).containsExactly(Outcome.FAILED);
         assertThat(wrong(a))
                 .singleElement()
@@ -232,7 +232,7 @@ class ServicesTest {
         CompletableFuture<Answer> first = run(a, "s");
         Answer second = run(a, "t").join();
         assertThat(second.exit()).isEqualTo(ExitCode.BUSY);
-        assertThat(second.text()).contains("auto-service s is running on volume tank");
+        assertThat(second.text()).contains("job s is running on volume tank");
         volume.held.countDown();
         assertThat(first.join().exit()).isEqualTo(ExitCode.DONE);
         assertThat(run(a, "t").join().exit()).isEqualTo(ExitCode.DONE);

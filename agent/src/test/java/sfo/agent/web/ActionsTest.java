@@ -474,7 +474,7 @@ class ActionsTest {
 
     @Test
     void aRunningJobDoesNotHoldUpAMove() throws Exception {
-        assertThat(log.begin("auto-run", "g1", "sfo auto run g1 x", "x", "", any -> true))
+        assertThat(log.begin("auto-run", "g1", "sfo job run g1 x", "x", "", any -> true))
                 .isPresent();
 
         assertThat(send(post("run", OPERATOR, confirmed(MOVE))).statusCode()).isEqualTo(202);

@@ -37,7 +37,7 @@ final class Administrator {
      * not model.
      */
     private static final Pattern NOT_TYPED =
-            Pattern.compile("(status|members|history|cdp|backup|group show|group replace)\\b.*");
+            Pattern.compile("(status|members|history|volume|backup|group show|group replace)\\b.*");
 
     /** Reasons whose remedies can wait until clients are served again. */
     private static final Predicate<Reason> ABOUT_REDUNDANCY = ReasonCode.anyOf(

@@ -25,7 +25,7 @@ final class Recovery implements AutoCloseable {
     private static final long PATIENCE_MILLIS = 25_000;
 
     private static final Pattern ADVICE = Pattern.compile(
-            "(?:on ([ab]),? run: )?sfo ((?:resume|resolve|failover|move|undo|cdp \\w+) demo[\\w/]*(?: --[\\w-]+(?: [ab]\\b)?)*)");
+            "(?:on ([ab]),? run: )?sfo ((?:resume|resolve|failover|move|undo|volume \\w+) demo[\\w/]*(?: --[\\w-]+(?: [ab]\\b)?)*)");
 
     /** Findings that need no action before the next fault. Those about blocks stay for a week. */
     private static final Set<String> HARMLESS = Set.of("NFS-GRACE", "BLOCKS-REPAIRED", "BLOCKS-OVERWRITTEN");

@@ -64,7 +64,7 @@ public final class ClusterSpec {
         return this;
     }
 
-    /** The options of {@code sfo cdp create}, including the size. */
+    /** The options of {@code sfo volume create}, including the size. */
     public ClusterSpec volume(String options) {
         volumeOptions = Optional.of(options);
         return this;

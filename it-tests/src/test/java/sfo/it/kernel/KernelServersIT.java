@@ -16,7 +16,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.testing.LongTest;
 
 /**
- * Forty shares, four LUNs and every auto-service fail over and back with the kernel's NFS server and LIO. The standby runs both
+ * Forty shares, four LUNs and every job fail over and back with the kernel's NFS server and LIO. The standby runs both
  * servers for itself too, and is a client of the group.
  */
 @LongTest

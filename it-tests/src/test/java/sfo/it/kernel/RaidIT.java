@@ -24,7 +24,7 @@ class RaidIT extends Scenario {
         prepare("mdadm", "cryptsetup");
         cluster.members()
                 .forEach(member -> follow(member, "mdadm --create", "cryptsetup luksFormat", "cryptsetup open"));
-        a.sfo.must(command("sfo cdp create").substring("sfo ".length()).replace("g1/", "demo/"));
+        a.sfo.must(command("sfo volume create").substring("sfo ".length()).replace("g1/", "demo/"));
         records.writeAndVerify(a);
         cluster.awaitReady(a);
 

@@ -77,7 +77,7 @@ class AlertsIT extends Scenario {
 
         Wait.until("the standby has the alert", () -> b.sfo.text("status"), text -> text.contains("% full"));
         assertThat(a.sfo.text("status")).contains("critical: volume demo/tank is 99% full");
-        assertThat(b.sfo.text("alert list")).contains("on a, run: sfo cdp show demo/tank");
+        assertThat(b.sfo.text("alert list")).contains("on a, run: sfo volume show demo/tank");
         assertThat(a.sfo.text("cdp show demo/tank")).containsPattern("99% used, \\S+ free");
         String curl = "curl -sSf --noproxy '*' http://127.0.0.1:7802";
         assertThat(b.sh(curl + "/metrics")).containsPattern("sfo_alert_active\\{.*VOLUME_FULL.*demo/tank.*} 1");

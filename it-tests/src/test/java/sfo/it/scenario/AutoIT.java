@@ -26,7 +26,7 @@ import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** Auto-services on a mirrored btrfs volume, through failovers, undos and agent crashes. */
+/** Jobs on a mirrored btrfs volume, through failovers, undos and agent crashes. */
 @HostTest
 @LongTest
 @Execution(CONCURRENT)
@@ -57,7 +57,7 @@ class AutoIT extends Scenario {
         a.sfo.must("auto create demo home --sync --volume tank --at @hourly --to rsync://" + a.address() + "/copy");
         a.sh("kill $(cat " + daemon + "/pid)");
         a.sh(IN_DATA + "echo old >old; touch -d 2020-01-01 old; echo young >young; sync -f .");
-        until("b plans every service", () -> b.sfo.text("plan demo").contains("Start 5 auto-services"));
+        until("b plans every service", () -> b.sfo.text("plan demo").contains("Start 5 jobs"));
 
         run(a, "nightly");
         assertScrubFindsDamageUntilAResync();
@@ -65,7 +65,7 @@ class AutoIT extends Scenario {
         assertThat(archive.resolve("old")).hasContent("old");
         assertThat(a.sh(IN_DATA + "ls")).isEqualTo("young\n");
         a.sfo.expect(5, "auto run offsite"); // The run fails, because no rsync daemon listens at its destination.
-        assertThat(a.sfo.text("status")).contains("AUTO-FAILED", "auto-service offsite failed");
+        assertThat(a.sfo.text("status")).contains("AUTO-FAILED", "job offsite failed");
         assertThat(service(b, "nightly").path("state").asText()).isEqualTo("ELSEWHERE");
 
         cluster.failOverTo(b);
@@ -75,7 +75,7 @@ class AutoIT extends Scenario {
         assertThat(outcomes(b, "offsite")).containsExactly("a FAILED");
         // The service "home" is suspended, because its destination is the failed appliance.
         awaitState(b, "SUSPENDED", "home");
-        assertThat(b.sfo.text("status")).contains("AUTO-SUSPENDED", "auto-service home is suspended");
+        assertThat(b.sfo.text("status")).contains("AUTO-SUSPENDED", "job home is suspended");
         run(b, "nightly");
         run(b, "nightly");
         assertThat(outcomes(b, "nightly")).containsExactly("b DONE", "b DONE", "a DONE");
@@ -98,7 +98,7 @@ class AutoIT extends Scenario {
         Path replica = b.data().resolve("mirror/volumes/demo/tank.img");
         b.sh(BitRot.of("printf rot | dd of=" + replica + " bs=1M seek=150 conv=notrunc"));
         assertThat(a.sfo.expect(5, "auto run weekly").out())
-                .contains("1 blocks differ, at byte 157286400", "sfo cdp resync tank");
+                .contains("1 blocks differ, at byte 157286400", "sfo volume resync tank");
         a.sfo.must("cdp resync tank -y");
         cluster.awaitReady(a);
         assertThat(run(a, "weekly")).contains("identical on a and b");
@@ -149,12 +149,12 @@ class AutoIT extends Scenario {
 
         a.sh("rm -r " + vault);
         assertThat(a.sfo.expect(5, "auto run sync").out()).contains("is not a directory");
-        assertThat(a.sfo.text("status")).contains("auto-service sync failed");
+        assertThat(a.sfo.text("status")).contains("job sync failed");
         a.sh("mkdir " + vault);
-        assertThat(a.sfo.expect(5, "auto run sync").out()).contains("is empty now", "sfo auto adopt demo sync");
+        assertThat(a.sfo.expect(5, "auto run sync").out()).contains("is empty now", "sfo job adopt demo sync");
         a.sfo.must("auto adopt demo sync -y");
 
-        // A running auto-service must not delay an undo or make it fail.
+        // A running job must not delay an undo or make it fail.
         cluster.failOverTo(b);
         a.start();
         cluster.awaitMirrors(b, a);

@@ -56,7 +56,7 @@ class CrashIT {
                 }));
     }
 
-    /** Adds a target and an auto-service to a new cluster. Returns the failover plan. */
+    /** Adds a target and a job to a new cluster. Returns the failover plan. */
     private static List<JsonNode> addResources(Cluster cluster) {
         Operator standby = cluster.node("b").sfo;
         Predicate<List<JsonNode>> complete = plan -> plan.toString().contains("services.auto");

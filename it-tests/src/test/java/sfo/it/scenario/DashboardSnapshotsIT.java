@@ -34,7 +34,7 @@ class DashboardSnapshotsIT extends Scenario {
         a.sfo.must("snapshot create demo/tank before-upgrade");
         a.sfo.must("auto run demo monthly");
         browser.awaitText(COPIES, "On time", " ago", "Last run failed");
-        browser.awaitText(SNAPSHOTS, "before-upgrade", "Service monthly", "Image on a", " ago");
+        browser.awaitText(SNAPSHOTS, "before-upgrade", "Job monthly", "Image on a", " ago");
         assertTextFits("snapshots");
         showsOverdueCopies();
 

@@ -299,13 +299,13 @@ class DashboardStorageIT extends Scenario {
         confirm("--at=@daily --keep=14 --snap", "");
         for (String verb : List.of("run", "disable", "enable")) {
             press("[data-action=auto-" + verb + "]");
-            confirm("sfo auto " + verb + " demo nightly", "");
+            confirm("sfo job " + verb + " demo nightly", "");
         }
         submit("[data-action=auto-set]", TAB + "seven");
         browser.awaitText("[name=keep] + .error", "expected a whole number");
         browser.press(Browser.CONTROL + "a");
         browser.press("7" + ENTER);
-        confirm("sfo auto set demo nightly --keep=7", "");
+        confirm("sfo job set demo nightly --keep=7", "");
         browser.awaitText(".page", "Keeps at most 7");
         browser.emulate(1360, 900, "light");
     }
@@ -328,7 +328,7 @@ class DashboardStorageIT extends Scenario {
     private void showsUsageJobsSnapshotsAndHistory() throws IOException {
         visit("volumes", "MiB used");
         visit("services", "nightly", "ago on a");
-        visit("snapshots", "monday", "Service nightly");
+        visit("snapshots", "monday", "Job nightly");
         visit("history", "Dashboard user add", "dashboard at 127.0.0.1 · ");
     }
 
@@ -367,8 +367,8 @@ class DashboardStorageIT extends Scenario {
         confirm("sfo target destroy demo vm", "");
         visit("services", "nightly");
         press("[data-action=auto-destroy]");
-        confirm("sfo auto destroy demo nightly", "");
-        browser.awaitText(".page", "No auto-services exist");
+        confirm("sfo job destroy demo nightly", "");
+        browser.awaitText(".page", "No jobs exist");
         assertThat(browser.count("main:focus"))
                 .as("the focus stays on the page")
                 .isOne();

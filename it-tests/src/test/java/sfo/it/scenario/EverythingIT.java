@@ -21,7 +21,7 @@ import sfo.it.cluster.host.AddressWatch;
 import sfo.it.cluster.host.HostStorage;
 import sfo.testing.LongTest;
 
-/** A group with three file systems, forty shares, four LUNs and every auto-service fails over, is changed, and returns. */
+/** A group with three file systems, forty shares, four LUNs and every job fails over, is changed, and returns. */
 @LongTest
 class EverythingIT extends Scenario {
     private static final String SERVED = "/srv/sfo/demo/";
@@ -71,7 +71,7 @@ class EverythingIT extends Scenario {
         HostStorage.startZfs(a);
         cluster.start();
         cluster.awaitMirrors(b, a);
-        // Run the auto-services only now, because a scrub needs both replicas.
+        // Run the jobs only now, because a scrub needs both replicas.
         runServices(b);
 
         cluster.failBack(b);

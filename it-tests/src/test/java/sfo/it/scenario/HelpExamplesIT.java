@@ -35,7 +35,7 @@ class HelpExamplesIT extends Scenario {
             "a terminal",
             "group create|watch .*",
             "disks, DRBD, btrfs or ZFS",
-            ".*(/dev/(sd|disk)|--drbd|--btrfs|--zfs|--iscsi|zfs://|drbd:|tank=/dev).*|cdp (convert|encrypt) .*",
+            ".*(/dev/(sd|disk)|--drbd|--btrfs|--zfs|--iscsi|zfs://|drbd:|tank=/dev).*|volume (convert|encrypt) .*",
             "further NICs",
             ".*(eth2|fo1).*",
             "Unix accounts, systemd, mounts or real servers",
@@ -88,18 +88,18 @@ class HelpExamplesIT extends Scenario {
         run(a, "group set g1 --address", "group set g1 --nic", "group set g1 -m");
         run(a, "group set g1 --kernel", "group destroy");
         a.sfo.must("group create g1 --member a --member b --nic a=eth0 --nic b=eth0 --address 10.77.0.100/24 -y");
-        run(a, "cdp create", "cdp destroy");
-        a.sfo.must("cdp destroy g1/docs -y");
-        a.sfo.must("cdp destroy g1/scratch -y");
-        a.sfo.must("cdp create g1/tank --size 100G");
+        run(a, "volume create", "volume destroy");
+        a.sfo.must("volume destroy g1/docs -y");
+        a.sfo.must("volume destroy g1/scratch -y");
+        a.sfo.must("volume create g1/tank --size 100G");
         cluster.awaitReady(a);
-        run(a, "cdp grow");
+        run(a, "volume grow");
         cluster.awaitReady(a);
-        run(a, "cdp disable", "cdp enable");
+        run(a, "volume disable", "volume enable");
         cluster.awaitReady(a);
-        run(a, "cdp resync");
+        run(a, "volume resync");
         cluster.awaitReady(a);
-        run(a, "cdp show", "cdp found", "status", "members", "group show");
+        run(a, "volume show", "volume found", "status", "members", "group show");
     }
 
     private void shares() throws IOException {
@@ -123,9 +123,9 @@ class HelpExamplesIT extends Scenario {
     private void snapshotsAndJobs() throws IOException {
         Files.createDirectories(volume().resolve("docs/reports"));
         Files.createDirectories(volume().resolve("data"));
-        run(a, "auto create", "auto list", "auto show", "auto set", "auto run", "auto disable", "auto enable");
-        a.sfo.must("auto run g1 offsite");
-        run(a, "auto adopt", "auto destroy");
+        run(a, "job create", "job list", "job show", "job set", "job run", "job disable", "job enable");
+        a.sfo.must("job run g1 offsite");
+        run(a, "job adopt", "job destroy");
 
         a.sfo.must("snapshot create g1/tank monday");
         run(a, "snapshot create", "snapshot list", "snapshot browse", "snapshot mount", "snapshot unmount");

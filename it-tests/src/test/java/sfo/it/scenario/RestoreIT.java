@@ -85,7 +85,7 @@ class RestoreIT extends Scenario {
 
         createVolumeWithServices(vault);
         assertThat(a.sh("find " + a.data() + " -name 'demo.docs@*'")).hasLineCount(2);
-        assertThat(a.sfo.attempt("auto run offsite").text()).contains("sfo auto adopt demo offsite");
+        assertThat(a.sfo.attempt("auto run offsite").text()).contains("sfo job adopt demo offsite");
         a.sfo.expect(3, "auto adopt demo offsite -y");
         a.sh("rsync -a " + vault + "/ /srv/sfo/demo/docs");
         b.sfo.must("auto adopt demo offsite -y");

@@ -128,7 +128,7 @@ class ServingIT extends Scenario {
         a.start();
         a.sfo.await(
                 "the remedy is shown",
-                status -> status.mirror().path("detail").asText().contains("sfo cdp enable demo/tank"));
+                status -> status.mirror().path("detail").asText().contains("sfo volume enable demo/tank"));
         assertThat(a.sfo.status().mirror().path("sync").asText()).isEqualTo("SOLO");
         a.sfo.must("cdp enable demo/tank");
         embedded().awaitNormal();

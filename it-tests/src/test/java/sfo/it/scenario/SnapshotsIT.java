@@ -220,14 +220,14 @@ class SnapshotsIT extends Scenario {
         serveFrom(Pool.BTRFS);
         a.sh("cd " + POOL + "; btrfs subvolume create photos; echo old >photos/old");
         assertThat(a.sfo.text("cdp found").replaceAll("\\s+", " "))
-                .contains("sfo cdp create demo/photos --btrfs " + POOL + "/photos")
+                .contains("sfo volume create demo/photos --btrfs " + POOL + "/photos")
                 .contains("btrfs:" + POOL + "/tank - btrfs demo/tank");
         a.sfo.must("cdp create demo --btrfs " + POOL + "/*");
         cluster.awaitMirrors(a, b);
         a.sh("btrfs subvolume create " + POOL + "/later");
         assertThat(a.sfo.text("check demo").replaceAll("\\s+", " "))
                 .contains("LEFT-BEHIND: btrfs:" + POOL + "/later matches btrfs:" + POOL + "/*")
-                .contains("run: sfo cdp create demo/later --btrfs " + POOL + "/later");
+                .contains("run: sfo volume create demo/later --btrfs " + POOL + "/later");
 
         cluster.failOverTo(b, "--accept-loss");
         assertThat(b.sh("cat /srv/sfo/demo/photos/old")).isEqualTo("old\n");

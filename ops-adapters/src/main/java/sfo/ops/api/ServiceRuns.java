@@ -9,7 +9,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ServiceHistory;
 
 /**
- * Runs the jobs of auto-services on mounted volumes. Each method blocks and meets the call's deadline. It throws {@link
+ * Runs the jobs of jobs on mounted volumes. Each method blocks and meets the call's deadline. It throws {@link
  * TakenAway} if {@link sfo.protocol.plan.Resource.AutoServices} does not allow the service here, or stops allowing it
  * during the call. The job has then closed all its files on the volume.
  */

@@ -1,6 +1,6 @@
 package sfo.ops.api;
 
-/** The auto-service must not run here, because its group is served elsewhere or its definition has changed. */
+/** The job must not run here, because its group is served elsewhere or its definition has changed. */
 public final class TakenAway extends HostException {
     private static final long serialVersionUID = 1L;
 

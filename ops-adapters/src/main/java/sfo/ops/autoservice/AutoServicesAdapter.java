@@ -8,14 +8,14 @@ import sfo.protocol.json.Json;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 
-/** Enables and stops a group's auto-services on this host. Facts: {@code services}. */
+/** Enables and stops a group's jobs on this host. Facts: {@code services}. */
 record AutoServicesAdapter(Gate gate) implements Adapter<AutoServices> {
     @Override
     public Class<AutoServices> kind() {
         return AutoServices.class;
     }
 
-    /** Always empty, because a tool that only an auto-service needs must not block a failover. */
+    /** Always empty, because a tool that only a job needs must not block a failover. */
     @Override
     public Facts inspect(AutoServices resource, Call call) throws HostException {
         Optional<AutoServices> standing = gate.standing(resource.group());

@@ -106,7 +106,7 @@ record DestinationUse(Place place, Path local, String group, AutoService service
             throw new HostException("destination " + service.destination() + " has held the "
                     + (service.kind() == AutoService.Kind.TIER ? "archive" : "copy") + " of volume " + service.volume()
                     + ", but is empty now. Nothing was written. Check that its disk is mounted. If it was replaced,"
-                    + " run: sfo auto adopt " + group + " " + service.name());
+                    + " run: sfo job adopt " + group + " " + service.name());
         }
     }
 

@@ -78,7 +78,7 @@ final class Gate {
         String tag = tag(group, service);
         synchronized (this) {
             if (!allows(group, service)) {
-                throw new TakenAway("auto-service " + service.name() + " of group " + group
+                throw new TakenAway("job " + service.name() + " of group " + group
                         + " is not currently allowed to run on this appliance");
             }
             inside.merge(tag, 1, Integer::sum);
@@ -147,7 +147,7 @@ final class Gate {
             exec.endOrphans(tag, call);
         }
         while (isInside(tag)) {
-            call.check("stopping auto-service " + service.name());
+            call.check("stopping job " + service.name());
             exec.endOrphans(tag, call);
         }
         views.close(group, service, call);
@@ -166,7 +166,7 @@ final class Gate {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("interrupted while stopping auto-services", e);
+            throw new HostException("interrupted while stopping jobs", e);
         }
         return inside.getOrDefault(tag, 0) > 0;
     }

@@ -38,7 +38,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.plan.Resource.AutoServices;
 
-/** The auto-services of one host. External tools do all the work, so a run can be stopped by killing them. */
+/** The jobs of one host. External tools do all the work, so a run can be stopped by killing them. */
 public final class VolumeServices implements ServiceRuns {
     private static final String HISTORIES = ".sfo/auto";
 

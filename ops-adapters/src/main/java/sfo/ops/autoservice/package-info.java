@@ -1,5 +1,5 @@
 /**
- * Runs auto-services on mounted volumes, and stops them when their group is released. The agent decides when they run.
+ * Runs jobs on mounted volumes, and stops them when their group is released. The agent decides when they run.
  * Volumes are accessed only through {@link sfo.ops.volume.snapshot.Place}.
  */
 @NullMarked

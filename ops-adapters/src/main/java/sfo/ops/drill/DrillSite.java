@@ -140,7 +140,8 @@ final class DrillSite {
             String report = (result.out() + result.err()).strip().replaceAll("\\s+", " ");
             throw new HostException("the replica is damaged: "
                     + report.substring(0, Math.min(report.length(), REPORTED_CHARACTERS))
-                    + "; to copy it again, on the active appliance run: sfo cdp resync " + group + "/" + volume.name());
+                    + "; to copy it again, on the active appliance run: sfo volume resync " + group + "/"
+                    + volume.name());
         }
     }
 

@@ -13,7 +13,7 @@ import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
 
-/** The embedded volumes for auto-services. A snapshot is a copy, and a scrub reads every file. */
+/** The embedded volumes for jobs. A snapshot is a copy, and a scrub reads every file. */
 record EmbeddedVolumes(EmbeddedHost host) implements Place {
     @Override
     public Path root(String group, String volume) throws HostException {

@@ -68,7 +68,7 @@ public final class AllocatedFiles implements LunFiles {
         Path fresh = folder.resolve("." + file.getFileName() + ".new");
         try {
             if (!isMounted(mount)) {
-                throw new HostException("nothing is mounted at " + mount + "; run: sfo cdp show " + group);
+                throw new HostException("nothing is mounted at " + mount + "; run: sfo volume show " + group);
             }
             RestoreMark.requireWhole(mount);
             Held.resolve(mount, lun.path());
@@ -132,7 +132,8 @@ public final class AllocatedFiles implements LunFiles {
             long free = unreserved(Objects.requireNonNull(file.getParent()), call);
             if (free < more) {
                 throw new HostException("the LUN needs " + (more >> 20) + " MiB more, but volume " + lun.volume()
-                        + " has " + (free >> 20) + " MiB free; free up space, or enlarge the volume with sfo cdp grow");
+                        + " has " + (free >> 20)
+                        + " MiB free; free up space, or enlarge the volume with sfo volume grow");
             }
             if (more > 0) {
                 reserve(group, lun, more, call);
@@ -173,7 +174,7 @@ public final class AllocatedFiles implements LunFiles {
                 if (free < more) {
                     throw new HostException("not enough space: the LUNs need " + (more >> 20) + " MiB more, but volume "
                             + lun.volume() + " has " + (free >> 20)
-                            + " MiB free; free up space, or enlarge the volume with sfo cdp grow");
+                            + " MiB free; free up space, or enlarge the volume with sfo volume grow");
                 }
             });
         }

@@ -112,7 +112,7 @@ final class LunSpaceRules {
     }
 
     private static String enlarge(String group, String volume) {
-        return "enlarge volume " + group + "/" + volume + " with sfo cdp grow";
+        return "enlarge volume " + group + "/" + volume + " with sfo volume grow";
     }
 
     private static String names(List<LunFacts> luns) {

@@ -87,6 +87,6 @@ record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
                 ? List.of()
                 : List.of(ReasonCode.CONVERSION_UNFINISHED.warns(
                         "volume " + volume.name() + " on " + self + " has not been converted to DRBD yet",
-                        "on the active appliance, run: sfo cdp convert " + group + "/" + volume.name()));
+                        "on the active appliance, run: sfo volume convert " + group + "/" + volume.name()));
     }
 }

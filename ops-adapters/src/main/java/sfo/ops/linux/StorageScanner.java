@@ -247,7 +247,7 @@ public final class StorageScanner {
                         (long) (Double.parseDouble(size.group(1)) * unit),
                         "zfs",
                         fields[2].toLowerCase(Locale.ROOT),
-                        "a local pool cannot fail over, but a new dataset in it can; run: sfo cdp create GROUP/NAME --zfs "
+                        "a local pool cannot fail over, but a new dataset in it can; run: sfo volume create GROUP/NAME --zfs "
                                 + fields[0] + "/NAME",
                         false));
             } else if (!line.equals("no pools available")) {

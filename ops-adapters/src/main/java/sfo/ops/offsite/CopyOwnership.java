@@ -174,6 +174,6 @@ public final class CopyOwnership {
     }
 
     private static String adoptCommand(String group, AutoService service) {
-        return "sfo auto adopt " + group + " " + service.name();
+        return "sfo job adopt " + group + " " + service.name();
     }
 }

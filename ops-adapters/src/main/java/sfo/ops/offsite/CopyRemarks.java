@@ -30,14 +30,14 @@ final class CopyRemarks {
                 .filter(volume -> group.services().stream()
                         .noneMatch(other -> other.kind() == AutoService.Kind.SYNC
                                 && other.volume().equals(volume.name())))
-                .forEach(volume -> omitted.add("volume " + volume.name() + " (no sync service)"));
+                .forEach(volume -> omitted.add("volume " + volume.name() + " (no sync job)"));
 
         String first = group.volumes().get(0).name();
         if (!copy.hasSecretsOf(first)) {
             omitted.add(
                     service.copiesSecrets()
                             ? "passwords (they are on volume " + first + ")"
-                            : "passwords and other secrets (see: sfo auto set --help)");
+                            : "passwords and other secrets (see: sfo job set --help)");
         }
         List<String> remarks = new ArrayList<>();
         if (!copy.pointInTime()) {

@@ -219,8 +219,8 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         Catalog catalog = catalog(group, service.volume());
         return lock(catalog)
                 .run(
-                        "auto-service " + service.name() + " (to end it, run: sfo auto disable " + group + " "
-                                + service.name() + ")",
+                        "job " + service.name() + " (to end it, run: sfo job disable " + group + " " + service.name()
+                                + ")",
                         call.left(),
                         own -> {
                             requireNoRestore(catalog);
@@ -268,7 +268,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     }
 
     private static String afterSync(Catalog catalog, AutoService sync) {
-        return "wait for the sync; or, to end it, run: sfo auto disable " + catalog.group() + " " + sync.name();
+        return "wait for the sync; or, to end it, run: sfo job disable " + catalog.group() + " " + sync.name();
     }
 
     /** Refuses the temporary snapshot of a running sync, because the sync removes it without taking the lock. */
@@ -276,8 +276,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         Optional<AutoService> sync = runningSync(catalog).filter(service -> id.equals(".sync-" + service.name()));
         if (sync.isPresent()) {
             throw new Refused(ReasonCode.SNAPSHOT_IN_USE.blocks(
-                    "auto-service " + sync.get().name() + " is copying snapshot " + id,
-                    afterSync(catalog, sync.get())));
+                    "job " + sync.get().name() + " is copying snapshot " + id, afterSync(catalog, sync.get())));
         }
     }
 

@@ -6,7 +6,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.snapshot.files.Tree;
 import sfo.protocol.model.AutoService;
 
-/** Prevents auto-services from running during a restore, and from deleting snapshots that are in use. */
+/** Prevents jobs from running during a restore, and from deleting snapshots that are in use. */
 public interface VolumeGuard {
     @FunctionalInterface
     interface Work<T> {

@@ -263,7 +263,7 @@ class ArchiveTest {
 
     private void assertRefused(AutoService service) {
         assertThatThrownBy(() -> host().requireDestination(GROUP, service, call()))
-                .hasMessageContaining("sfo auto adopt g1 " + service.name());
+                .hasMessageContaining("sfo job adopt g1 " + service.name());
     }
 
     @ParameterizedTest

@@ -101,7 +101,7 @@ class BtrfsServicesTest extends Sandbox {
         host.send(GROUP, sync, earlier, Optional.empty(), call());
         host.requireDestination(GROUP, sync, call());
         host.removeSnapshot(GROUP, sync, earlier, call());
-        assertThatThrownBy(() -> host.requireDestination(GROUP, sync, call())).hasMessageContaining("sfo auto adopt");
+        assertThatThrownBy(() -> host.requireDestination(GROUP, sync, call())).hasMessageContaining("sfo job adopt");
         host.adoptDestination(GROUP, sync, false, call());
         host.requireDestination(GROUP, sync, call());
         assertThat(copies.resolve(earlier + ".earlier/f")).hasContent("two");

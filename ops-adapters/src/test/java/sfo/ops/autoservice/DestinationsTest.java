@@ -89,7 +89,7 @@ class DestinationsTest extends Sandbox {
     private void assertRefusedOn(String name, AutoService service) {
         assertThatThrownBy(() -> runOn(name, service))
                 .hasMessageContaining("is empty now")
-                .hasMessageEndingWith("sfo auto adopt g1 " + service.name());
+                .hasMessageEndingWith("sfo job adopt g1 " + service.name());
         assertThat(dir.resolve("outer/disk")).isEmptyDirectory();
     }
 

@@ -97,7 +97,7 @@ class PoolDestinationTest extends Sandbox {
         for (String name : List.of("a", "b")) {
             assertThatThrownBy(() -> runOn(name))
                     .hasMessageContaining("is empty now")
-                    .hasMessageEndingWith("sfo auto adopt g1 " + service.name());
+                    .hasMessageEndingWith("sfo job adopt g1 " + service.name());
         }
         assertThat(datasets()).doesNotContain("tank");
 

@@ -18,7 +18,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 import sfo.testing.Make;
 
-/** Auto-service definitions for tests, and the resource that enables them. */
+/** Job definitions for tests, and the resource that enables them. */
 public final class Services {
     static final String GROUP = "g1";
     public static final GroupDefinition DEFINITION = new GroupDefinition(

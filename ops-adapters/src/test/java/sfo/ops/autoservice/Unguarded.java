@@ -10,7 +10,7 @@ import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.snapshot.Place;
 import sfo.protocol.model.AutoService;
 
-/** Lets auto-services run at once, on a volume on which nothing is ever restored. */
+/** Lets jobs run at once, on a volume on which nothing is ever restored. */
 public record Unguarded(Place place) implements VolumeGuard {
     public static VolumeServices services(Path run, Exec exec, Place place) {
         return new VolumeServices(run, exec, place, new Unguarded(place));

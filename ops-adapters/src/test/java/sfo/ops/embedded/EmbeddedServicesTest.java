@@ -33,7 +33,7 @@ import sfo.protocol.plan.Resource;
 import sfo.testing.HostTest;
 import sfo.testing.Make;
 
-/** Checks that changes made by auto-services reach both replicas of an embedded volume. */
+/** Checks that changes made by jobs reach both replicas of an embedded volume. */
 @Timeout(60)
 class EmbeddedServicesTest {
     private static final Instant OLD = Instant.parse("2020-01-01T00:00:00Z");

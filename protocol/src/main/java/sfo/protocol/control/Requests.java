@@ -273,7 +273,7 @@ public final class Requests {
     }
 
     /**
-     * An auto-service to add. It is enabled as soon as it is added.
+     * A job to add. It is enabled as soon as it is added.
      *
      * @param replaces whether the service takes the place of the one with its name
      */

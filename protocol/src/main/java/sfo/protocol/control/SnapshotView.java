@@ -8,7 +8,7 @@ import java.util.Optional;
  * A snapshot of a volume.
  *
  * @param origin one of this class's constants
- * @param service the auto-service that took it
+ * @param service the job that took it
  * @param appliance where the image is; empty if the snapshot is on the volume
  * @param id its name in the file system, which commands accept too
  * @param bytes the space that destroying it would free; empty if that was not measured

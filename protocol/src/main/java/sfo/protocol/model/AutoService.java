@@ -101,7 +101,7 @@ public record AutoService(
 
     public AutoService {
         atLeast("days to keep deleted files", keepDeleted.orElse(0));
-        Names.name("auto-service", name);
+        Names.name("job", name);
         Names.name("volume", volume);
         Names.path(path);
         if (Stream.of(path.split("/"))
@@ -121,7 +121,7 @@ public record AutoService(
             throw new Invalid(
                     "destination or path",
                     destination + path,
-                    "no value; only --sync and --tier services have a destination or path");
+                    "no value; only --sync and --tier jobs have a destination or path");
         }
         if (keepDeleted.isPresent() && (kind != Kind.SYNC || streams)) {
             throw new Invalid(
@@ -130,7 +130,7 @@ public record AutoService(
                     "no value; it applies only to a --sync with rsync. For snapshots and streams, use --keep-days");
         }
         if (secrets.isPresent() && kind != Kind.SYNC) {
-            throw new Invalid("kind", kind, "SYNC, because --secrets applies only to --sync services");
+            throw new Invalid("kind", kind, "SYNC, because --secrets applies only to --sync jobs");
         }
         if (!secrets.orElse(true) && Destination.parse(destination).kind() == Destination.Kind.ZFS) {
             throw new Invalid(
@@ -139,7 +139,7 @@ public record AutoService(
                     "an rsync destination, because a ZFS stream cannot leave the volume's secrets out");
         }
         if (deletes && kind != Kind.SYNC) {
-            throw new Invalid("kind", kind, "SYNC, because --delete applies only to --sync services");
+            throw new Invalid("kind", kind, "SYNC, because --delete applies only to --sync jobs");
         }
         if (streams && (kind == Kind.TIER || deletes || !path.isEmpty())) {
             throw new Invalid(
@@ -153,7 +153,7 @@ public record AutoService(
                     "retention",
                     name,
                     retention.count(),
-                    "--keep or --keep-days for a --snap service; they are optional for a --sync to zfs:// or btrfs://"
+                    "--keep or --keep-days for a --snap job; they are optional for a --sync to zfs:// or btrfs://"
                             + " and not allowed otherwise");
         }
         if ((kind == Kind.TIER) == selection.equals(Selection.NONE)) {
@@ -161,7 +161,7 @@ public record AutoService(
                     "file selection",
                     name,
                     selection.pattern(),
-                    "--older-than, --larger-than or --pattern for a --tier service; they are not allowed otherwise");
+                    "--older-than, --larger-than or --pattern for a --tier job; they are not allowed otherwise");
         }
     }
 

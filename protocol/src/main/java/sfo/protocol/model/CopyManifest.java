@@ -45,7 +45,7 @@ public record CopyManifest(
         Names.name("group", group.name());
         if (service.kind() != AutoService.Kind.SYNC
                 || group.volume(service.volume()).isEmpty()) {
-            throw new Invalid("auto-service", service.name(), "a sync of one of the group's volumes");
+            throw new Invalid("job", service.name(), "a sync of one of the group's volumes");
         }
         volumeIds = Map.copyOf(volumeIds);
         checksums = Map.copyOf(checksums);
@@ -106,7 +106,7 @@ public record CopyManifest(
             }
             return Json.read(Json.text(stored.path("copy")), CopyManifest.class);
         } catch (UncheckedIOException e) {
-            throw new Invalid("content", text.length() + " characters", "the JSON that a sync service wrote");
+            throw new Invalid("content", text.length() + " characters", "the JSON that a sync job wrote");
         }
     }
 

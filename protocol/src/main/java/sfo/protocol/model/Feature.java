@@ -14,7 +14,7 @@ public enum Feature {
     REMOVED_USERS,
     /** The agent applies {@link Rights} and an {@link Audience}, and stores {@link IscsiTarget#everyone}. */
     STATED_ACCESS,
-    /** On request, the agent's survey tests its access to the destinations of auto-services. */
+    /** On request, the agent's survey tests its access to the destinations of jobs. */
     DESTINATION_CHECKS,
     /** The agent applies the options of {@link OfficeShares}. */
     OFFICE_SHARES;

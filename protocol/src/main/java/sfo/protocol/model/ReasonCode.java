@@ -195,7 +195,7 @@ public enum ReasonCode {
     BACKING_CHANGED(
             Area.STORAGE,
             "A backing was changed outside the mirror, for example by mounting it",
-            "A replica is resynchronised automatically. For the active appliance's backing, run `sfo move` to discard the change or `sfo cdp resync` to keep it",
+            "A replica is resynchronised automatically. For the active appliance's backing, run `sfo move` to discard the change or `sfo volume resync` to keep it",
             Weight.LOSSY,
             Weight.WARNS),
     BACKING_UNPROTECTED(
@@ -206,7 +206,7 @@ public enum ReasonCode {
     CONVERSION_UNFINISHED(
             Area.STORAGE,
             "A volume is defined with DRBD, but the built-in mirror still serves it",
-            "Repeat `sfo cdp convert`",
+            "Repeat `sfo volume convert`",
             Weight.WARNS),
     DATA_OUTDATED(
             Area.STORAGE,
@@ -318,7 +318,7 @@ public enum ReasonCode {
     MIRROR_IDLE(
             Area.STORAGE,
             "A volume is not being mirrored, so an undo could not finish",
-            "Check `sfo cdp show`. After `sfo cdp disable`, run `sfo cdp enable`",
+            "Check `sfo volume show`. After `sfo volume disable`, run `sfo volume enable`",
             Weight.BLOCKS),
     SPARE(
             Area.STORAGE,
@@ -334,7 +334,7 @@ public enum ReasonCode {
     MIRROR_UNFIT(
             Area.STORAGE,
             "The replica is new, partly resynchronised or failed",
-            "Check `sfo cdp show`. Repair the fault, or bring the primary back to finish the resync",
+            "Check `sfo volume show`. Repair the fault, or bring the primary back to finish the resync",
             Weight.BLOCKS),
     RESTORE_NO_ROOM(
             Area.STORAGE,
@@ -369,7 +369,7 @@ public enum ReasonCode {
             Weight.WARNS),
     VOLUME_BUSY(
             Area.STORAGE,
-            "A restore, a snapshot command, an auto-service or a unit is working on the volume",
+            "A restore, a snapshot command, a job or a unit is working on the volume",
             "Wait, or stop what is named",
             Weight.BLOCKS),
     MOUNT_BUSY(
@@ -380,13 +380,13 @@ public enum ReasonCode {
     NOT_FOUND(
             Area.COMMANDS,
             "The named object does not exist. As a warning: a volume that matches a saved pattern is absent here",
-            "Check the name. For a pattern, check `sfo cdp found` and restore the resource",
+            "Check the name. For a pattern, check `sfo volume found` and restore the resource",
             Weight.BLOCKS,
             Weight.WARNS),
     NOT_LOOKED_AT(
             Area.STORAGE,
             "Storage discovery failed, so patterns were not checked",
-            "Run `sfo cdp found` for the error",
+            "Run `sfo volume found` for the error",
             Weight.WARNS),
     REPLICA_FOREIGN(
             Area.STORAGE,
@@ -416,7 +416,7 @@ public enum ReasonCode {
     VOLUME_UNCHECKED(
             Area.STORAGE,
             "A btrfs or ZFS volume could not be inspected",
-            "Check the pool and `sfo cdp show`",
+            "Check the pool and `sfo volume show`",
             Weight.WARNS),
     ZFS_ACLS_OFF(
             Area.STORAGE,
@@ -616,7 +616,7 @@ public enum ReasonCode {
     DRBD_UNENCRYPTED(
             Area.HOST,
             "A DRBD volume is mirrored without encryption, although no setting asks for that",
-            "Run [`sfo cdp encrypt`](../storage/drbd.md#encryption), or set `encrypt-drbd = false` on every member",
+            "Run [`sfo volume encrypt`](../storage/drbd.md#encryption), or set `encrypt-drbd = false` on every member",
             Weight.WARNS),
     TUNNEL_DOWN(
             Area.HOST,
@@ -710,32 +710,32 @@ public enum ReasonCode {
     AUTO_FAILED(
             Area.AUTO_SERVICES,
             "The last run failed",
-            "Read `sfo auto show`, correct the cause and use `sfo auto run`",
+            "Read `sfo job show`, correct the cause and use `sfo job run`",
             Weight.WARNS),
     AUTO_NOT_RESUMED(
             Area.AUTO_SERVICES,
-            "The service's history could not be read",
-            "Read `sfo history`, correct the cause, then disable and enable the service",
+            "The job's history could not be read",
+            "Read `sfo history`, correct the cause, then disable and enable the job",
             Weight.WARNS),
     AUTO_OVERDUE(
             Area.AUTO_SERVICES,
             "A snapshot or copy is [overdue](../operate/monitoring.md#overdue-snapshots-and-copies)",
-            "Read `sfo auto list`. Use `sfo auto run` if no service is running on the volume",
+            "Read `sfo job list`. Use `sfo job run` if no job is running on the volume",
             Weight.WARNS),
     AUTO_RETENTION_TOO_LARGE(
             Area.AUTO_SERVICES,
-            "A member or the volume has too little space for the snapshots that a new service keeps",
+            "A member or the volume has too little space for the snapshots that a new job keeps",
             "Free up space, keep fewer snapshots, or use btrfs or ZFS",
             Weight.WARNS),
     COPY_KEEPS_NOTHING(
             Area.AUTO_SERVICES,
             "A sync keeps no earlier state, so one run after damage replaces the good version",
-            "Use `sfo auto set GROUP SERVICE --keep-deleted 30`, or `--keep-days 30` for a stream",
+            "Use `sfo job set GROUP JOB --keep-deleted 30`, or `--keep-days 30` for a stream",
             Weight.WARNS),
     DESTINATION_UNUSABLE(
             Area.AUTO_SERVICES,
-            "A member cannot use the destination of a sync or tiering service, or has not tested it",
-            "Give that member [access](../storage/auto-services.md#sync)",
+            "A member cannot use the destination of a sync or tiering job, or has not tested it",
+            "Give that member [access](../storage/jobs.md#sync)",
             Weight.BLOCKS,
             Weight.WARNS),
     COPY_OMITS(
@@ -772,7 +772,7 @@ public enum ReasonCode {
     AUTO_SUSPENDED(
             Area.AUTO_SERVICES,
             "The destination appliance is unreachable, or the time zone is unknown",
-            "Start that appliance. For a time zone, update the JDK or recreate the service",
+            "Start that appliance. For a time zone, update the JDK or recreate the job",
             Weight.WARNS),
     NO_BACKUP(
             Area.BACKUPS,
@@ -811,7 +811,7 @@ public enum ReasonCode {
             Weight.WARNS),
     ALREADY_EXISTS(
             Area.COMMANDS,
-            "The group, volume, share, target, user, unit or auto-service to create exists",
+            "The group, volume, share, target, user, unit or job to create exists",
             "Change the existing one, or choose another name",
             Weight.BLOCKS);
 
@@ -821,7 +821,7 @@ public enum ReasonCode {
         OWNERSHIP("Ownership and quorum"),
         STORAGE("Storage"),
         HOST("Host and servers"),
-        AUTO_SERVICES("Auto-services"),
+        AUTO_SERVICES("Jobs"),
         BACKUPS("Config backups"),
         COMMANDS("Arguments of commands");
 

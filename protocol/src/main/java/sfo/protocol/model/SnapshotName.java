@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
  * The parts of a snapshot's stored name, {@code LABEL[.KIND]-TIME}. Manual snapshots are named like scheduled
  * snapshots, so they are replicated and shown as Previous Versions too.
  *
- * @param label the operator's name for the snapshot, or the name of its auto-service
- * @param kind {@code manual} or {@code restore}; empty for an auto-service
+ * @param label the operator's name for the snapshot, or the name of its job
+ * @param kind {@code manual} or {@code restore}; empty for a job
  */
 public record SnapshotName(String label, String kind, Instant takenAt) {
     /** The prefix of the snapshots that replicate a ZFS dataset. */

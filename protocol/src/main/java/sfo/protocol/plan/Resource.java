@@ -496,13 +496,13 @@ public sealed interface Resource {
     }
 
     /**
-     * These auto-services, and no others, may run on this appliance. Reverting stops any that are running, and waits
+     * These jobs, and no others, may run on this appliance. Reverting stops any that are running, and waits
      * until they have closed their files.
      */
     record AutoServices(String group, List<AutoService> services) implements Resource {
         @Override
         public String title() {
-            return count(services.size(), "auto-service");
+            return count(services.size(), "job");
         }
     }
 

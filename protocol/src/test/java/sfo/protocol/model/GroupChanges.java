@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Changes of a group's definition that must preserve its targets and auto-services. */
+/** Changes of a group's definition that must preserve its targets and jobs. */
 final class GroupChanges {
     private GroupChanges() {}
 

@@ -64,7 +64,7 @@ public final class DashboardCommands extends CommandGroup {
                 names = "--storage-actions",
                 paramLabel = "on|off",
                 description =
-                        "Allow the dashboard to manage shares, users, targets, snapshots and auto-services. Each action requires the storage token, which gives access to all data.")
+                        "Allow the dashboard to manage shares, users, targets, snapshots and jobs. Each action requires the storage token, which gives access to all data.")
         @Nullable
         String storageActions;
 

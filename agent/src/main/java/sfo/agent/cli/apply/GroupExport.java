@@ -173,7 +173,7 @@ public final class GroupExport {
                                         .put("size", Entry.size(lun.bytes()))));
     }
 
-    /** Builds an auto-service's entry, whose keys are the options of {@code sfo auto create}. */
+    /** Builds a job's entry, whose keys are the options of {@code sfo job create}. */
     static Entry of(AutoService service) {
         return new Entry()
                 .put("name", service.name())

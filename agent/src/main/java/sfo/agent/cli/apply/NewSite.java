@@ -78,7 +78,7 @@ public final class NewSite {
             names = "--location",
             paramLabel = "VOLUME=PLACE",
             description =
-                    "A new btrfs subvolume or ZFS dataset, as for cdp create --btrfs or --zfs. Required if the volume was one.")
+                    "A new btrfs subvolume or ZFS dataset, as for volume create --btrfs or --zfs. Required if the volume was one.")
     Map<String, String> locations = new LinkedHashMap<>();
 
     @Option(names = "--size", paramLabel = "VOLUME=SIZE", description = "A new size for a volume.")
@@ -102,7 +102,7 @@ public final class NewSite {
 
     /**
      * Builds a group file with the group's settings and the volumes that do not exist yet. It omits everything that
-     * would serve or change data, such as shares and auto-services.
+     * would serve or change data, such as shares and jobs.
      */
     public Map<String, Object> file(
             GroupDefinition old,

@@ -13,14 +13,14 @@ import sfo.config.load.Section;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Names;
 
-/** Plans a group's auto-services. A changed service is replaced, which keeps its snapshots and copies. */
+/** Plans a group's jobs. A changed service is replaced, which keeps its snapshots and copies. */
 record ServicePlanner(ApplyPlan plan) {
     void plan(Section file) {
         List<AutoService> before = plan.draft.services();
-        Set<String> listed = plan.each(file, "auto-services", name -> Names.name("auto-service", name), this::plan);
+        Set<String> listed = plan.each(file, "auto-services", name -> Names.name("job", name), this::plan);
         before.stream()
                 .filter(service -> !listed.contains(service.name()) && plan.removes("auto-service " + service.name()))
-                .forEach(service -> plan.run(new Arguments("auto destroy", plan.name, service.name())));
+                .forEach(service -> plan.run(new Arguments("job destroy", plan.name, service.name())));
     }
 
     private void plan(Section object, String name) {
@@ -84,20 +84,20 @@ record ServicePlanner(ApplyPlan plan) {
         if (existing.filter(service ->
                         service.enabled(wanted.enabled(), wanted.since()).equals(wanted))
                 .isPresent()) {
-            plan.run(new Arguments(wanted.enabled() ? "auto enable" : "auto disable", plan.name, name));
+            plan.run(new Arguments(wanted.enabled() ? "job enable" : "job disable", plan.name, name));
             return;
         }
         List<AutoService> others = plan.draft.services().stream()
                 .filter(other -> !other.name().equals(name))
                 .toList();
         plan.draft = AutoRules.with(plan.draft.withServices(others), wanted);
-        Arguments create = new Arguments("auto create", plan.name, name).with(Render.word(wanted.kind()), true);
+        Arguments create = new Arguments("job create", plan.name, name).with(Render.word(wanted.kind()), true);
         entry.values.keySet().removeAll(Set.of("name", "kind", "disabled"));
         entry.values.forEach(create::with);
         create.with("no-secrets", !wanted.secrets().orElse(true));
         plan.run(create.with("replace", existing.isPresent()));
         if (!wanted.enabled()) {
-            plan.run(new Arguments("auto disable", plan.name, name));
+            plan.run(new Arguments("job disable", plan.name, name));
         }
     }
 }

@@ -87,7 +87,7 @@ record VolumePlanner(ApplyPlan plan) {
                     "volume " + volume.name(),
                     "size: " + Entry.size(volume.bytes()) + " -> " + Entry.size(bytes));
             plan.add(new ApplyPlan.Command(
-                    new Arguments("cdp grow", plan.name + "/" + volume.name())
+                    new Arguments("volume grow", plan.name + "/" + volume.name())
                             .with("size", bytes)
                             .list(),
                     true));
@@ -125,7 +125,7 @@ record VolumePlanner(ApplyPlan plan) {
                 plan.draft,
                 DefinitionRules.volumes(plan.draft, plan.site.groups(), List.of(asked))
                         .get(0));
-        Arguments command = new Arguments("cdp create", plan.name + "/" + name)
+        Arguments command = new Arguments("volume create", plan.name + "/" + name)
                 .with("size", size.stream().toList());
         values.forEach(command::with);
         plan.differs(Action.CREATE, "volume " + name, size.map(Entry::size).orElse(""));

@@ -32,7 +32,7 @@ import sfo.protocol.model.SavedText;
         description = {
             "Restore a group's configuration from a backup.",
             "The command shows the changes and asks for confirmation. Files on volumes are not changed.",
-            "If the group exists, its shares, targets and services are rolled back.",
+            "If the group exists, its shares, targets and jobs are rolled back.",
             "If the group no longer exists on any appliance, it is rebuilt from this appliance's data disks"
                     + " and started. Warning: if another appliance still serves the group, the data will diverge."
         },

@@ -6,7 +6,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.GroupDefinition;
 
-/** The {@code --dry-run} option of the commands that change one share, user, target, snapshot or auto-service. */
+/** The {@code --dry-run} option of the commands that change one share, user, target, snapshot or job. */
 public final class DryRun {
     @Option(names = "--dry-run", description = "Check the request and describe it without making changes.")
     public boolean on;

@@ -191,14 +191,14 @@ public abstract class Subcommand extends BareCommand implements Callable<Integer
             return there.get(0);
         }
         if (there.isEmpty() || !session().console.canAsk()) {
-            throw new Session.Usage("--volume is missing: expected " + oneOf(there, "sfo cdp create"));
+            throw new Session.Usage("--volume is missing: expected " + oneOf(there, "sfo volume create"));
         }
         return session().ask("volume", "", text -> volume(text, there));
     }
 
     private static String volume(String name, List<String> there) {
         if (!there.contains(name)) {
-            throw Invalid.notFound("volume", name, oneOf(there, "sfo cdp create"));
+            throw Invalid.notFound("volume", name, oneOf(there, "sfo volume create"));
         }
         return name;
     }

@@ -28,7 +28,7 @@ public final class RecoveryCommands {
                 names = "--skip",
                 paramLabel = "RESOURCE",
                 description =
-                        "Leave this resource offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER, service:NAME or unit:NAME. With fsck:VOLUME, serve a volume without checking its file system. Repeatable.")
+                        "Leave this resource offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER, service:JOB or unit:NAME. With fsck:VOLUME, serve a volume without checking its file system. Repeatable.")
         List<String> typed = new ArrayList<>();
 
         List<String> resolve(Subcommand verb, String group) {

@@ -249,7 +249,7 @@ public final class GroupCommands extends CommandGroup {
                 names = "--no-pattern",
                 paramLabel = "PATTERN",
                 description =
-                        "Remove a volume pattern stored by the cdp create command. Volumes that it added stay in the group.")
+                        "Remove a volume pattern stored by the volume create command. Volumes that it added stay in the group.")
         @Nullable
         String pattern;
 
@@ -404,7 +404,7 @@ public final class GroupCommands extends CommandGroup {
             name = "destroy",
             description = {
                 "Stop a group and remove its definition from every member.",
-                "A group that still has volumes is refused. Remove them first with sfo cdp destroy."
+                "A group that still has volumes is refused. Remove them first with sfo volume destroy."
             },
             footer = {"", "Example: sfo group destroy g1"})
     static final class Destroy extends OnOptionalGroup {
@@ -415,7 +415,7 @@ public final class GroupCommands extends CommandGroup {
             String question = "Destroy group " + group.name() + " (shares: "
                     + group.shares().size() + ", iSCSI targets: "
                     + group.targets().size()
-                    + ", auto-services: " + group.services().size()
+                    + ", jobs: " + group.services().size()
                     + ")? Its failover addresses will stop answering.";
             return ifConfirmed(
                     question,

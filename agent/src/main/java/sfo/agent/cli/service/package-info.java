@@ -1,4 +1,4 @@
-/** The subcommands for a group's auto-services and systemd units. */
+/** The subcommands for a group's jobs and systemd units. */
 @NullMarked
 package sfo.agent.cli.service;
 

@@ -5,7 +5,7 @@ import picocli.CommandLine.Option;
 import sfo.agent.cli.command.Session;
 import sfo.protocol.control.Answer;
 
-/** {@code sfo cdp convert}: moves a volume from the built-in mirror to DRBD. */
+/** {@code sfo volume convert}: moves a volume from the built-in mirror to DRBD. */
 @Command(
         name = "convert",
         description = {
@@ -13,14 +13,14 @@ import sfo.protocol.control.Answer;
             "Each device needs room for DRBD's metadata behind the volume. The group is restarted, and the volume is then"
                     + " copied to the replica in full. If the command is interrupted, repeat it."
         },
-        footer = {"", "Examples:", "  sfo cdp convert g1/tank --dry-run", "  sfo cdp convert g1/tank"})
-final class ConvertVolume extends CdpCommands.OnVolume {
+        footer = {"", "Examples:", "  sfo volume convert g1/tank --dry-run", "  sfo volume convert g1/tank"})
+final class ConvertVolume extends VolumeCommands.OnVolume {
     @Option(names = "--dry-run", description = "Check every member, but change nothing.")
     boolean dryRun;
 
     @Override
     protected Answer run() {
-        CdpCommands.Found found = found();
+        VolumeCommands.Found found = found();
         String group = found.group().name();
         String question = "Convert " + group + "/" + found.volume()
                 + " to DRBD? Clients pause"
@@ -28,7 +28,7 @@ final class ConvertVolume extends CdpCommands.OnVolume {
         if (!dryRun && !confirmed(question)) {
             return Session.unchanged();
         }
-        session().console.onDetach("sfo: detached; the conversion continues. See: sfo cdp show " + group);
+        session().console.onDetach("sfo: detached; the conversion continues. See: sfo volume show " + group);
         return session()
                 .follow(
                         progress -> operations()

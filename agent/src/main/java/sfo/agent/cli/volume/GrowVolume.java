@@ -8,15 +8,20 @@ import sfo.agent.rules.definition.GrowthRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Volume;
 
-/** {@code sfo cdp grow}: enlarges a volume. */
+/** {@code sfo volume grow}: enlarges a volume. */
 @Command(
         name = "grow",
         description = {
             "Enlarge a volume and its file system while it is served. A volume cannot shrink.",
             "Enlarge backing devices on every member first. The agent enlarges backing files."
         },
-        footer = {"", "Examples:", "  sfo cdp grow g1/tank --size 2T", "  sfo cdp grow tank --size +500G --dry-run"})
-final class GrowVolume extends CdpCommands.OnVolume {
+        footer = {
+            "",
+            "Examples:",
+            "  sfo volume grow g1/tank --size 2T",
+            "  sfo volume grow tank --size +500G --dry-run"
+        })
+final class GrowVolume extends VolumeCommands.OnVolume {
     @Option(names = "--size", required = true, paramLabel = "SIZE", description = Sizes.GROWN_HELP)
     String size = "";
 
@@ -25,7 +30,7 @@ final class GrowVolume extends CdpCommands.OnVolume {
 
     @Override
     protected Answer run() {
-        CdpCommands.Found found = found();
+        VolumeCommands.Found found = found();
         String group = found.group().name();
         Volume current = found.group().volume(found.volume()).orElseThrow();
         Volume grown = GrowthRules.grown(found.group(), found.volume(), Sizes.grown(size, current.bytes()));
@@ -35,7 +40,7 @@ final class GrowVolume extends CdpCommands.OnVolume {
         if (!dryRun && !grown.equals(current) && !confirmed(question)) {
             return Session.unchanged();
         }
-        session().console.onDetach("sfo: detached; the volume continues to grow. See: sfo cdp show " + group);
+        session().console.onDetach("sfo: detached; the volume continues to grow. See: sfo volume show " + group);
         return session()
                 .follow(
                         progress -> operations()

@@ -11,7 +11,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 
-/** {@code sfo cdp create --keep-data}: reads the device, compares it with the options, and announces changes to a pool. */
+/** {@code sfo volume create --keep-data}: reads the device, compares it with the options, and announces changes to a pool. */
 final class KeepData {
     private KeepData() {}
 
@@ -19,7 +19,7 @@ final class KeepData {
      * @param typed the volume from the command line; its size and file system are ignored unless the operator specified
      *     them
      */
-    static Answer create(CdpCreate command, GroupDefinition group, Requests.NewVolume typed, boolean managedDrbd) {
+    static Answer create(CreateVolume command, GroupDefinition group, Requests.NewVolume typed, boolean managedDrbd) {
         Session session = command.session();
         String self = session.await(command.operations().appliance().status()).appliance();
         String device = typed.backing().get(self);

@@ -64,7 +64,7 @@ public final class SnapshotCommands extends CommandGroup {
                     .map(group -> group.name() + "/" + group.volumes().get(0).name())
                     .findFirst()
                     .orElse(volumeName);
-            CdpCommands.Found found = CdpCommands.OnVolume.find(named, groups);
+            VolumeCommands.Found found = VolumeCommands.OnVolume.find(named, groups);
             return run(operations().snapshots(), found.group().name(), found.volume());
         }
     }
@@ -88,15 +88,16 @@ public final class SnapshotCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            List<CdpCommands.Found> volumes = only != null && definition(only).isEmpty()
-                    ? List.of(CdpCommands.OnVolume.find(only, groups()))
-                    : status(only).groups().stream()
-                            .map(Views.GroupView::definition)
-                            .flatMap(group ->
-                                    group.volumes().stream().map(volume -> new CdpCommands.Found(group, volume.name())))
-                            .toList();
+            List<VolumeCommands.Found> volumes =
+                    only != null && definition(only).isEmpty()
+                            ? List.of(VolumeCommands.OnVolume.find(only, groups()))
+                            : status(only).groups().stream()
+                                    .map(Views.GroupView::definition)
+                                    .flatMap(group -> group.volumes().stream()
+                                            .map(volume -> new VolumeCommands.Found(group, volume.name())))
+                                    .toList();
             List<SnapshotView> all = new ArrayList<>();
-            for (CdpCommands.Found found : volumes) {
+            for (VolumeCommands.Found found : volumes) {
                 SnapshotOperations.Listing listing =
                         await(operations().snapshots().listInDetail(found.group(), found.volume()));
                 all.addAll(listing.snapshots());

@@ -1,4 +1,4 @@
-/** {@code sfo cdp}: volumes and their mirrors. */
+/** {@code sfo volume}: volumes and their mirrors. */
 @NullMarked
 package sfo.agent.cli.volume;
 

@@ -352,7 +352,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 stopped ? Severity.CRITICAL : Severity.WARNING,
                 "the mirror of " + name + " is degraded",
                 "Its state is " + mirror.sync() + (mirror.detail().isEmpty() ? "." : ": " + mirror.detail()),
-                "sfo cdp show " + name));
+                "sfo volume show " + name));
     }
 
     /**
@@ -409,8 +409,8 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                         percent >= 99 ? Severity.CRITICAL : Severity.WARNING,
                         "volume " + name + " is " + percent + "% full",
                         ((usage.totalBytes() - usage.usedBytes()) >> 20)
-                                + " MiB are free. Delete data, or enlarge the volume with sfo cdp grow.",
-                        "sfo cdp show " + name));
+                                + " MiB are free. Delete data, or enlarge the volume with sfo volume grow.",
+                        "sfo volume show " + name));
     }
 
     private static Optional<Alert> failed(Views.ServiceView service) {
@@ -424,9 +424,9 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                         Kind.SERVICE_FAILED,
                         service.group() + "/" + name,
                         Severity.WARNING,
-                        "auto-service " + name + " of group " + service.group() + " failed",
+                        "job " + name + " of group " + service.group() + " failed",
                         run.text(),
-                        "sfo auto show " + service.group() + " " + name));
+                        "sfo job show " + service.group() + " " + name));
     }
 
     private static Optional<Alert> overdue(Observation seen, Views.ServiceView service) {

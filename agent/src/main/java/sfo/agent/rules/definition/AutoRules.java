@@ -29,7 +29,7 @@ import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 
-/** Validates and changes a group's auto-services, and decides which snapshots and files a run acts on. */
+/** Validates and changes a group's jobs, and decides which snapshots and files a run acts on. */
 public final class AutoRules {
     /** The file systems with data checksums. They also support snapshots. */
     private static final List<FileSystem> OWN_CHECKSUMS = List.of(FileSystem.BTRFS, FileSystem.ZFS);
@@ -41,8 +41,7 @@ public final class AutoRules {
     /** @throws Invalid if the service is not valid for this group */
     public static GroupDefinition with(GroupDefinition d, AutoService made) {
         if (d.service(made.name()).isPresent()) {
-            throw Invalid.exists(
-                    "auto-service", made.name(), "a name that group " + d.name() + " does not already use");
+            throw Invalid.exists("job", made.name(), "a name that group " + d.name() + " does not already use");
         }
         Volume volume = d.volume(made.volume()).orElseThrow(() -> DefinitionRules.noVolume(d, made.volume()));
         List<FileSystem> able = supportedFileSystems(made, volume);
@@ -51,9 +50,9 @@ public final class AutoRules {
                     "volume",
                     volume.name(),
                     "a volume with " + able.stream().map(AutoRules::word).collect(Collectors.joining(" or "))
-                            + " for a " + word(made.kind()) + " service"
+                            + " for a " + word(made.kind()) + " job"
                             + (made.destination().isEmpty() ? "" : " to " + made.destination()) + "; this volume has "
-                            + word(volume.fileSystem()) + " (sfo cdp create --fs "
+                            + word(volume.fileSystem()) + " (sfo volume create --fs "
                             + word(able.get(0)) + ")");
         }
         needFutureTime(made);
@@ -113,11 +112,10 @@ public final class AutoRules {
     public static AutoService need(GroupDefinition d, String name) {
         return d.service(name)
                 .orElseThrow(() -> Invalid.notFound(
-                        "auto-service",
+                        "job",
                         name,
                         d.services().isEmpty()
-                                ? "an auto-service of group " + d.name()
-                                        + ", which has none; to create one, run: sfo auto create"
+                                ? "a job of group " + d.name() + ", which has none; to create one, run: sfo job create"
                                 : "one of "
                                         + d.services().stream()
                                                 .map(AutoService::name)
@@ -258,7 +256,7 @@ public final class AutoRules {
      * @param unseen the result of {@link #unseen}
      */
     public static Optional<Reason> suspended(String group, AutoService service, Optional<String> unseen) {
-        String disable = "sfo auto disable " + group + " " + service.name();
+        String disable = "sfo job disable " + group + " " + service.name();
         if (unseen.isPresent()) {
             return Optional.of(suspended(
                     service,
@@ -272,20 +270,20 @@ public final class AutoRules {
             return Optional.of(suspended(
                     service,
                     "its time zone, " + service.zone() + ", is unknown on this appliance",
-                    "upgrade Java, recreate the service with a different --zone, or run: " + disable));
+                    "upgrade Java, recreate the job with a different --zone, or run: " + disable));
         }
     }
 
     private static Reason suspended(AutoService service, String why, String mend) {
-        return ReasonCode.AUTO_SUSPENDED.warns("auto-service " + service.name() + " is suspended: " + why, mend);
+        return ReasonCode.AUTO_SUSPENDED.warns("job " + service.name() + " is suspended: " + why, mend);
     }
 
     /** The warning for a service whose history cannot be read. */
     public static Reason unread(String group, AutoService service, String trouble) {
         return ReasonCode.AUTO_NOT_RESUMED.warns(
-                "auto-service " + service.name() + " has not resumed: " + trouble,
-                "for the cause, run: sfo history " + group + "; after fixing it, run: sfo auto disable " + group + " "
-                        + service.name() + "; then enable the service again");
+                "job " + service.name() + " has not resumed: " + trouble,
+                "for the cause, run: sfo history " + group + "; after fixing it, run: sfo job disable " + group + " "
+                        + service.name() + "; then enable the job again");
     }
 
     /** The service's current problem, for {@code sfo status}. */
@@ -300,9 +298,9 @@ public final class AutoRules {
                 .findFirst();
         return ended.filter(r -> r.outcome() == Outcome.FAILED)
                 .map(r -> ReasonCode.AUTO_FAILED.warns(
-                        "auto-service " + service.name() + " failed at " + r.started() + ": " + r.text(),
-                        "for details, run: sfo auto show " + group + " " + service.name()
-                                + "; after fixing the cause, run: sfo auto run " + group + " " + service.name()));
+                        "job " + service.name() + " failed at " + r.started() + ": " + r.text(),
+                        "for details, run: sfo job show " + group + " " + service.name()
+                                + "; after fixing the cause, run: sfo job run " + group + " " + service.name()));
     }
 
     /** The view of a service whose run history is not available on this appliance. */
@@ -327,7 +325,7 @@ public final class AutoRules {
                         && e.group().equals(wanted.group())
                         && e.service().volume().equals(wanted.service().volume()))
                 .findFirst()
-                .map(e -> "auto-service " + e.service().name() + " is running on volume "
+                .map(e -> "job " + e.service().name() + " is running on volume "
                         + e.service().volume()
                         + "; try again when it has finished");
     }

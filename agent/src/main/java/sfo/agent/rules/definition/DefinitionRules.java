@@ -163,7 +163,7 @@ public final class DefinitionRules {
             throw new Invalid(
                     "group",
                     d.name(),
-                    "a group with a volume to store the machine account; to create one, run: sfo cdp create");
+                    "a group with a volume to store the machine account; to create one, run: sfo volume create");
         }
         String realm = d.domain().orElse(domain).realm();
         if (!realm.equals(domain.realm())) {
@@ -462,7 +462,7 @@ public final class DefinitionRules {
                 "volume",
                 volume,
                 d.volumes().isEmpty()
-                        ? "a volume of group " + d.name() + ", which has none; to create one, run: sfo cdp create"
+                        ? "a volume of group " + d.name() + ", which has none; to create one, run: sfo volume create"
                         : "one of " + d.volumes().stream().map(Volume::name).collect(Collectors.joining(", ")));
     }
 
@@ -647,8 +647,7 @@ public final class DefinitionRules {
                 .map(AutoService::name)
                 .toList();
         if (!services.isEmpty()) {
-            throw new Invalid(
-                    "volume", volume, "a volume without auto-services; first remove " + String.join(", ", services));
+            throw new Invalid("volume", volume, "a volume without jobs; first remove " + String.join(", ", services));
         }
         return ProtectionRules.withVolumes(
                 d, d.volumes().stream().filter(v -> !v.name().equals(volume)).toList());

@@ -116,7 +116,7 @@ public final class DiscoveryRules {
         String kind = kind(found);
         String what = found.substring(kind.length());
         String option = " --" + kind.replace(":", " ");
-        return "sfo cdp create " + group.name() + "/" + name + option
+        return "sfo volume create " + group.name() + "/" + name + option
                 + (what.matches("[\\w@%+=:,./-]+") ? what : quoted(what));
     }
 
@@ -232,7 +232,7 @@ public final class DiscoveryRules {
                     pattern.substring(kind(pattern).length()),
                     "a pattern that matches storage on this appliance; found: "
                             + (others.isEmpty() ? "none" : String.join(", ", others))
-                            + "; for details, run: sfo cdp found "
+                            + "; for details, run: sfo volume found "
                             + group.name());
         }
         List<TravelView> more = matching.stream()
@@ -268,7 +268,7 @@ public final class DiscoveryRules {
         return ReasonCode.NOT_LOOKED_AT.warns(
                 "cannot check for storage that matches the patterns of group " + group + " but is not in the group: "
                         + why,
-                "run: sfo cdp found " + group);
+                "run: sfo volume found " + group);
     }
 
     /** Selects the kinds of storage that these patterns refer to. */
@@ -325,7 +325,7 @@ public final class DiscoveryRules {
                     .filter(name -> matches(pattern, name) && !found.contains(name))
                     .forEach(name -> reasons.add(ReasonCode.NOT_FOUND.warns(
                             name + " is a volume of group " + group.name() + " but was not found on this appliance",
-                            "run: sfo cdp found " + group.name())));
+                            "run: sfo volume found " + group.name())));
         }
         return reasons;
     }

@@ -115,7 +115,7 @@ public final class GrowthRules {
         if (volume.kind().hasReplica() && !replicating) {
             reasons.add(ReasonCode.MIRROR_UNFIT.blocks(
                     "the replica of volume " + volume.name() + " is not up to date",
-                    "wait for it, or find the cause with: sfo cdp show " + group.name()));
+                    "wait for it, or find the cause with: sfo volume show " + group.name()));
         }
         return reasons;
     }

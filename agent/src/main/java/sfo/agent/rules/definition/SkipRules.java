@@ -37,7 +37,7 @@ public final class SkipRules {
                 throw new Invalid(
                         "--skip",
                         name,
-                        "a share, target, LUN, service, unit or file system check of group " + group.name() + ": "
+                        "a share, target, LUN, job, unit or file system check of group " + group.name() + ": "
                                 + (all.isEmpty()
                                         ? "it has none"
                                         : all.stream().limit(LISTED).collect(Collectors.joining(", ")))

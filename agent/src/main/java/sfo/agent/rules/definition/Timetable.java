@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Invalid;
 
-/** Decides which auto-services an appliance starts at a given time, and when it must check again. */
+/** Decides which jobs an appliance starts at a given time, and when it must check again. */
 public final class Timetable {
     /** The most services that run concurrently on one appliance. */
     static final int AT_ONCE = 4;

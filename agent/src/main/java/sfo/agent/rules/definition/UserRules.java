@@ -196,7 +196,7 @@ public final class UserRules {
             throw new Invalid(
                     "group",
                     group.name(),
-                    "a group with a volume to store the passwords; to create one, run: sfo cdp create");
+                    "a group with a volume to store the passwords; to create one, run: sfo volume create");
         }
         if (group.users().stream().anyMatch(user -> user.name().equalsIgnoreCase(name))) {
             throw Invalid.exists(

@@ -146,7 +146,7 @@ public final class DrillRules {
         group.byKernel().forEach(server -> untested.add("the kernel's " + server.word() + " server"));
         group.units().forEach(unit -> untested.add("unit " + unit));
         if (!group.services().isEmpty()) {
-            untested.add("auto-services");
+            untested.add("jobs");
         }
         if (group.volumes().size() > 1) {
             untested.add("data that spans volumes: their copies are taken a moment apart");

@@ -53,7 +53,7 @@ public final class RedundancyRules {
                 .map(longest -> (compares ? ", in at least " : ", in about ") + duration(longest))
                 .orElse("; there is no estimate yet");
         return Optional.of("Redundancy is reduced, and no failover is possible, until the resync finishes" + estimate
-                + ". To follow it, run: sfo cdp show " + group.name());
+                + ". To follow it, run: sfo volume show " + group.name());
     }
 
     private static String duration(Duration time) {

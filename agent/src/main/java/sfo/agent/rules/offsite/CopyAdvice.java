@@ -29,7 +29,7 @@ public final class CopyAdvice {
     private static Optional<Reason> keepsNothing(GroupDefinition group, AutoService service, String first) {
         return service.lacksRetention()
                 ? Optional.of(ReasonCode.COPY_KEEPS_NOTHING.warns(
-                        "auto-service " + service.name() + " keeps no earlier state at " + service.destination()
+                        "job " + service.name() + " keeps no earlier state at " + service.destination()
                                 + ", so its next run replaces a good file with a damaged one",
                         first + "run: " + set(group, service)
                                 + (Destination.parse(service.destination()).isStream()
@@ -48,8 +48,8 @@ public final class CopyAdvice {
             return Optional.empty();
         }
         return Optional.of(ReasonCode.COPY_HAS_SECRETS.warns(
-                "auto-service " + service.name() + " sends any passwords and CHAP secrets on volume " + service.volume()
-                        + " to " + service.destination(),
+                "job " + service.name() + " sends any passwords and CHAP secrets on volume " + service.volume() + " to "
+                        + service.destination(),
                 (service.syncsTo(Destination.Kind.ZFS) ? "an rsync destination" : "--no-secrets")
                         + " leaves them out; to accept this, run: " + set(group, service) + " --secrets"));
     }
@@ -108,6 +108,6 @@ public final class CopyAdvice {
     }
 
     private static String set(GroupDefinition group, AutoService service) {
-        return "sfo auto set " + group.name() + " " + service.name();
+        return "sfo job set " + group.name() + " " + service.name();
     }
 }

@@ -145,7 +145,7 @@ public record CopySet(List<CopyManifest> copies) {
         copies.stream()
                 .filter(copy -> !copy.directory().isEmpty())
                 .forEach(copy -> reasons.add(ReasonCode.COPY_OMITS.warns(
-                        "auto-service " + copy.service().name() + " copied only the directory " + copy.directory()
+                        "job " + copy.service().name() + " copied only the directory " + copy.directory()
                                 + " of volume " + copy.service().volume(),
                         "")));
         return reasons;

@@ -64,6 +64,6 @@ public final class ComparisonRules {
                 + (different.size() < ENOUGH ? "" : "at least ") + different.size() + " blocks differ, at byte " + at
                 + (different.size() > 5 ? ", …" : "") + (files.isEmpty() ? "" : "; files: " + files)
                 + "; if a file system check shows that the data on " + here
-                + " is correct, run: sfo cdp resync " + volume;
+                + " is correct, run: sfo volume resync " + volume;
     }
 }

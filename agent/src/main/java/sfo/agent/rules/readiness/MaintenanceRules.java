@@ -68,7 +68,7 @@ public final class MaintenanceRules {
                 String name = group.name() + "/" + volume.name();
                 reasons.add(ReasonCode.MAINTENANCE_OUTAGE.warns(
                         "writes to volume " + name + " block while " + member + " is down",
-                        "first, on the active appliance, run: sfo cdp disable " + name));
+                        "first, on the active appliance, run: sfo volume disable " + name));
             }
         }
         return reasons;

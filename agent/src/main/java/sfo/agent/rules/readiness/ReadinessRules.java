@@ -118,7 +118,7 @@ public final class ReadinessRules {
 
     private static List<Reason> mirror(Input in, Volume volume) {
         MirrorState state = in.mirrors().get(volume.name());
-        String check = "for details, run: sfo cdp show " + in.group().name() + "/" + volume.name();
+        String check = "for details, run: sfo volume show " + in.group().name() + "/" + volume.name();
         if (state == null) {
             return List.of(
                     ReasonCode.MIRROR_MISSING.blocks("this appliance has no record of volume " + volume.name(), check));

@@ -64,7 +64,7 @@ public final class UndoRules {
                                 .noneMatch(other -> other.volume().equals(state.volume()) && other.sync() == Sync.SOLO))
                 .map(state -> ReasonCode.MIRROR_IDLE.blocks(
                         "volume " + state.volume() + " is not being mirrored: " + state.detail(),
-                        "for details, run: sfo cdp show " + state.group() + "/" + state.volume()))
+                        "for details, run: sfo volume show " + state.group() + "/" + state.volume()))
                 .toList();
     }
 
@@ -161,7 +161,7 @@ public final class UndoRules {
                             .isPresent()) {
                 reasons.add(ReasonCode.NOT_SERVED.warns(
                         "writes to volume " + state.volume() + " wait for its replica (--on-link-loss block)",
-                        "restore the standby or its link; or, to continue without a replica, run: sfo cdp disable "
+                        "restore the standby or its link; or, to continue without a replica, run: sfo volume disable "
                                 + group.name() + "/" + state.volume()));
             }
             if (state.sync() != Sync.REPLICATING) {
@@ -169,7 +169,7 @@ public final class UndoRules {
                         "volume " + state.volume() + " is not up to date on the standby: it has been " + state.sync()
                                 + " since "
                                 + state.since().map(Object::toString).orElse("an unknown time"),
-                        "for details, run: sfo cdp show " + group.name() + "/" + state.volume()));
+                        "for details, run: sfo volume show " + group.name() + "/" + state.volume()));
             }
         }
         return reasons;

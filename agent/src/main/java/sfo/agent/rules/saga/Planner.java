@@ -121,7 +121,7 @@ public final class Planner {
             add(steps, "open." + slot.slot(), Phase.OPEN, open, raised, 10_000);
         }
         if (!in.group().services().isEmpty()) {
-            // Auto-services depend only on the mounts, so they do not delay bringing an interface up or down.
+            // Jobs depend only on the mounts, so they do not delay bringing an interface up or down.
             Resource services = new Resource.AutoServices(group, in.group().services());
             steps.add(new Step("services.auto", Phase.SERVICES, services, mounted, 10_000, false));
         }

@@ -96,13 +96,13 @@ public final class OverdueRules {
                 + " of volume " + group + "/" + service.volume() + " is overdue";
         if (view.state() == ServiceState.RESUMING) {
             return Optional.of(new Overdue(
-                    summary, "The service cannot run, because its history cannot be read.", "sfo status " + group));
+                    summary, "The job cannot run, because its history cannot be read.", "sfo status " + group));
         }
         String last = view.lastSuccess()
                 .map(at -> "The last successful run began at " + at.truncatedTo(ChronoUnit.SECONDS) + ".")
                 .orElse("No successful run is recorded.");
         if (view.state() == ServiceState.SUSPENDED) {
-            return Optional.of(new Overdue(summary, last + " The service is suspended.", "sfo status " + group));
+            return Optional.of(new Overdue(summary, last + " The job is suspended.", "sfo status " + group));
         }
         return Optional.of(all.stream()
                 .filter(other -> other.state() == ServiceState.RUNNING
@@ -113,11 +113,11 @@ public final class OverdueRules {
                 .findFirst()
                 .map(running -> new Overdue(
                         summary,
-                        last + " Service " + running
+                        last + " Job " + running
                                 + " is still running on the volume. A first copy, or a wait for a restore, can take long."
                                 + " If it hangs, disable and enable it, then start " + service.name()
-                                + " with sfo auto run.",
-                        "sfo auto show " + group + " " + running))
+                                + " with sfo job run.",
+                        "sfo job show " + group + " " + running))
                 .orElseGet(() -> new Overdue(summary, last + lastError(view), whileIdle(view))));
     }
 
@@ -128,7 +128,7 @@ public final class OverdueRules {
     private static String whileIdle(ServiceView view) {
         return view.runs().stream().limit(1).anyMatch(run -> run.code().equals(ReasonCode.VOLUME_BUSY.code()))
                 ? "sfo history " + view.group()
-                : "sfo auto run " + view.group() + " " + view.service().name();
+                : "sfo job run " + view.group() + " " + view.service().name();
     }
 
     private static String lastError(ServiceView view) {

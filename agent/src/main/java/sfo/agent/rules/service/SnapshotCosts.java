@@ -96,7 +96,7 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
                                         + "% of its " + format(space.usedBytes()) + " of data changes each day, but "
                                         + format(space.freeBytes())
                                         + " is available. Clients cannot write to a full volume",
-                                "free up space, enlarge the volume, or destroy the service and create it with a shorter retention")
+                                "free up space, enlarge the volume, or destroy the job and create it with a shorter retention")
                         .about("volume:" + service.volume()));
     }
 
@@ -130,11 +130,11 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
                         + (space.clones()
                                 ? " if " + ASSUMED_CHANGE_PERCENT + "% of the volume changes between snapshots"
                                 : "")
-                        + (ofOthers > 0 ? ", including the group's other snapshot services" : "") + ", but "
+                        + (ofOthers > 0 ? ", including the group's other snapshot jobs" : "") + ", but "
                         + format(space.freeBytes()) + " is available in " + space.directory(),
                 "free up space there, "
                         + (fitting > 0 && !space.clones()
-                                ? "destroy the service and create it with --keep " + fitting + ", "
+                                ? "destroy the job and create it with --keep " + fitting + ", "
                                 : "")
                         + "or move the data to a volume with btrfs or ZFS"));
     }

@@ -96,8 +96,8 @@ public final class SnapshotRules {
                         && service.took(snapshot.id()).isPresent())
                 .findFirst()
                 .map(service -> ReasonCode.SNAPSHOT_IN_USE.blocks(
-                        "auto-service " + service.name() + " needs snapshot " + snapshot.name() + " for its next run",
-                        "leave it to the service, which replaces it at each run"));
+                        "job " + service.name() + " needs snapshot " + snapshot.name() + " for its next run",
+                        "leave it to the job, which replaces it at each run"));
     }
 
     /** The reasons to refuse a restore. All members are checked, because any of them may have to finish it. */

@@ -213,7 +213,7 @@ class RenderTest {
 
     @Test
     void noSuggestedCommandIsWrapped() {
-        String sfo = "sfo cdp create g1/later --btrfs /srv/pool/later --size 100G";
+        String sfo = "sfo volume create g1/later --btrfs /srv/pool/later --size 100G";
         String shell = "ip addr del 10.77.0.100/24 dev a-long-name label \"one, two: three\"";
         Reason reason = new Reason("X", Reason.Weight.WARNS, "try " + sfo + "; or wait", "to free it: " + shell);
         assertThat(Findings.report(List.of(reason), 40)).contains(sfo, shell);

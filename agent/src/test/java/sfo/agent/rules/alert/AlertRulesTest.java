@@ -118,7 +118,7 @@ class AlertRulesTest {
         overdueAt = NOW.minusSeconds(1);
         assertThat(only(Kind.SERVICE_OVERDUE))
                 .extracting(Alert::subject, Alert::command)
-                .containsExactly("files/weekly", "sfo auto run files weekly");
+                .containsExactly("files/weekly", "sfo job run files weekly");
     }
 
     @Test

@@ -29,7 +29,7 @@ import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 import sfo.testing.Make;
 
-/** Tests the validation, retention, file selection and status of auto-services. */
+/** Tests the validation, retention, file selection and status of jobs. */
 class AutoRulesTest {
     private static final Instant NOON = Sample.NOON;
 
@@ -109,7 +109,7 @@ class AutoRulesTest {
         assertThatThrownBy(() -> AutoRules.without(one, "t")).hasMessageContaining("\"t\": expected one of s");
         assertThat(AutoRules.without(one, "s").services()).isEmpty();
         assertThatThrownBy(() -> DefinitionRules.withoutVolume(one.withShares(List.of()), "tank"))
-                .hasMessageContainingAll("auto-services", "remove s");
+                .hasMessageContainingAll("jobs", "remove s");
     }
 
     @Test
@@ -322,7 +322,7 @@ class AutoRulesTest {
         Timetable.Entry wanted = new Timetable.Entry("files", sync("/x"), Optional.empty(), false, false);
         Timetable.Entry runs = new Timetable.Entry("files", snap("s", 1, 1), Optional.empty(), true, false);
         Timetable.Entry elsewhere = new Timetable.Entry("web", snap("s", 1, 1), Optional.empty(), true, false);
-        assertThat(AutoRules.busy(List.of(wanted, runs), wanted).orElseThrow()).contains("auto-service s is running");
+        assertThat(AutoRules.busy(List.of(wanted, runs), wanted).orElseThrow()).contains("job s is running");
         assertThat(AutoRules.busy(List.of(wanted, elsewhere), wanted)).isEmpty();
     }
 

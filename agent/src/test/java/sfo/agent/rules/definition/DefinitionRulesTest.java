@@ -57,7 +57,7 @@ class DefinitionRulesTest {
         refused(
                 () -> with(Sample.with(GROUP.interfaces(), List.of(), List.of()), share("x", Protocol.SMB, "pool")),
                 "has none",
-                "sfo cdp create");
+                "sfo volume create");
         refused(() -> with(GROUP, share("DOCS", Protocol.SMB, "tank")), "SMB share \"DOCS\"", "already in use");
         refused(() -> DefinitionRules.withoutShare(GROUP, Protocol.NFS, "docs"), "NFS share \"docs\"", "\"home\"");
         refused(

@@ -81,12 +81,12 @@ class DiscoveryRulesTest {
                         has("a", drbd, storage("btrfs:", "btrfs:/tank/home"), storage("mirror:", "mirror:files/docs")),
                         has("b", drbd, storage("btrfs:")))))
                 .containsExactly(
-                        "btrfs:/tank/home | sfo cdp create files/home --btrfs /tank/home",
-                        "drbd:Web | \"Web\" is not a valid volume name; to choose a name, run: sfo cdp create files/NAME --drbd Web",
+                        "btrfs:/tank/home | sfo volume create files/home --btrfs /tank/home",
+                        "drbd:Web | \"Web\" is not a valid volume name; to choose a name, run: sfo volume create files/NAME --drbd Web",
                         "drbd:busy | it is in use",
-                        "drbd:docs | \"docs\" is already a volume of the group; to choose a name, run: sfo cdp create files/NAME --drbd docs",
+                        "drbd:docs | \"docs\" is already a volume of the group; to choose a name, run: sfo volume create files/NAME --drbd docs",
                         "drbd:web-1 | files/web-1",
-                        "drbd:web-2 | sfo cdp create files/web-2 --drbd web-2",
+                        "drbd:web-2 | sfo volume create files/web-2 --drbd web-2",
                         "mirror:files/docs | files/docs");
     }
 
@@ -165,8 +165,8 @@ class DiscoveryRulesTest {
         assertThat(alike.against())
                 .extracting(Reason::text)
                 .satisfiesExactly(
-                        Says.text("named vm", "sfo cdp create files/NAME --btrfs /tank/a/vm"),
-                        Says.text("named vm", "sfo cdp create files/NAME --btrfs /tank/b/vm"));
+                        Says.text("named vm", "sfo volume create files/NAME --btrfs /tank/a/vm"),
+                        Says.text("named vm", "sfo volume create files/NAME --btrfs /tank/b/vm"));
     }
 
     @Test
@@ -188,13 +188,13 @@ class DiscoveryRulesTest {
                                 Weight.WARNS,
                                 "drbd:web-3",
                                 "drbd:web-*",
-                                "sfo cdp create files/web-3 --drbd web-3",
+                                "sfo volume create files/web-3 --drbd web-3",
                                 "sfo group set files --no-pattern 'drbd:web-*'"),
                         Says.reason(
                                 "LEFT-BEHIND",
                                 Weight.WARNS,
                                 "btrfs:/tank/My home",
-                                "sfo cdp create files/NAME --btrfs '/tank/My home'",
+                                "sfo volume create files/NAME --btrfs '/tank/My home'",
                                 "sfo group set files --no-pattern 'btrfs:/tank/*'"));
         assertThat(DiscoveryRules.findings(List.of(group), group, false, storage))
                 .as("what a survivor has for itself travels with nobody else's group")
@@ -230,7 +230,7 @@ class DiscoveryRulesTest {
     void reportsMissingStorageUnlessTheScanFailed() {
         GroupDefinition group = GROUP.withPatterns(List.of("drbd:web-*"));
         assertThat(DiscoveryRules.findings(List.of(group), group, false, List.of(storage("drbd:", "drbd:other"))))
-                .satisfiesExactly(Says.reason("NOT-FOUND", Weight.WARNS, "drbd:web-1", "sfo cdp found files"));
+                .satisfiesExactly(Says.reason("NOT-FOUND", Weight.WARNS, "drbd:web-1", "sfo volume found files"));
         assertThat(DiscoveryRules.findings(
                         List.of(group), group, false, List.of(new StorageView("drbd:", List.of(), "drbdadm hangs"))))
                 .containsExactly(DiscoveryRules.unknown("files", "drbdadm hangs"));

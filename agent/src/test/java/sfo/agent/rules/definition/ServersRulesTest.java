@@ -31,7 +31,7 @@ class ServersRulesTest {
         assertThat(Prerequisites.uses(left, Domain.PLUGIN)).isFalse();
         assertThatThrownBy(() -> DefinitionRules.withoutDomain(left)).hasMessageContaining("sfo domain join");
         GroupDefinition empty = DefinitionRules.withoutVolume(left, "tank");
-        assertThatThrownBy(() -> DefinitionRules.withDomain(empty, CORP)).hasMessageContaining("sfo cdp create");
+        assertThatThrownBy(() -> DefinitionRules.withDomain(empty, CORP)).hasMessageContaining("sfo volume create");
     }
 
     @Test

@@ -119,7 +119,7 @@ class CopyRulesTest {
                 .singleElement()
                 .extracting(Reason::mend)
                 .asString()
-                .endsWith("sfo auto set g1 copy --keep-deleted 30");
+                .endsWith("sfo job set g1 copy --keep-deleted 30");
         assertThat(CopyAdvice.forCheck(after)).isEmpty();
     }
 
@@ -136,7 +136,7 @@ class CopyRulesTest {
         assertThat(made.keepDeleted().orElse(made.retention().days())).isEqualTo(30);
         assertThat(CopyAdvice.forCheck(GROUP.withServices(List.of(earlier))))
                 .extracting(Reason::mend)
-                .containsExactly("run: sfo auto set g1 copy " + option + " 30");
+                .containsExactly("run: sfo job set g1 copy " + option + " 30");
         assertThat(CopyAdvice.forCheck(GROUP.withServices(List.of(made)))).isEmpty();
     }
 
@@ -177,7 +177,7 @@ class CopyRulesTest {
     @Test
     void aManifestWhoseTreeWouldFillTheHeapIsRefusedBeforeItsChecksum() {
         assertThatThrownBy(() -> CopyManifest.parse("{\"copy\":[" + "{},".repeat(600_000) + "{}]}"))
-                .hasMessageContaining("the JSON that a sync service wrote");
+                .hasMessageContaining("the JSON that a sync job wrote");
     }
 
     @Test

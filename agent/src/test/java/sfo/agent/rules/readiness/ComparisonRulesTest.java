@@ -58,7 +58,7 @@ class ComparisonRulesTest {
     @Test
     void damageReportHasOffsetsAndRemedy() {
         assertThat(ComparisonRules.damage("tank", "a", "b", List.of(0L, 1048576L), ""))
-                .contains("a and b: 2 blocks", "byte 0, 1048576;", "sfo cdp resync tank");
+                .contains("a and b: 2 blocks", "byte 0, 1048576;", "sfo volume resync tank");
         List<Long> many = LongStream.range(0, ComparisonRules.ENOUGH).boxed().toList();
         assertThat(ComparisonRules.damage("tank", "a", "b", many, "/f"))
                 .contains("at least 20 blocks", "files: /f", "0, 1, 2, 3, 4, …");

@@ -65,7 +65,7 @@ class ReasonsTest {
                                 "none was received",
                                 "sfo backup verify",
                                 "on a, run: sfo backup now"),
-                        Says.reason("MIRROR-MISSING", Weight.BLOCKS, "tank", "sfo cdp show files/tank"),
+                        Says.reason("MIRROR-MISSING", Weight.BLOCKS, "tank", "sfo volume show files/tank"),
                         Says.reason(
                                 "NIC-MISSING",
                                 Weight.BLOCKS,
@@ -122,7 +122,7 @@ class ReasonsTest {
                 .singleElement()
                 .asString()
                 .endsWith("FAILED since " + NOON);
-        String show = "sfo cdp show files/tank";
+        String show = "sfo volume show files/tank";
         String accept = "sfo failover files --accept-loss";
         assertThat(assess(tank(Sync.LOST, AT_NOON)))
                 .satisfiesExactly(Says.reason(
@@ -355,12 +355,12 @@ class ReasonsTest {
                         Says.reason("NOT-SERVED", Weight.WARNS, "1 NFS exports: gone", "sfo resume files"),
                         Says.reason(
                                 "MEMBER-SILENT", Weight.BLOCKS, "appliance b", "on b, run: systemctl start sfo-agent"),
-                        Says.reason("MIRROR-BEHIND", Weight.LOSSY, "SOLO since " + NOON, "sfo cdp show files/tank"),
+                        Says.reason("MIRROR-BEHIND", Weight.LOSSY, "SOLO since " + NOON, "sfo volume show files/tank"),
                         Says.reason(
                                 "MIRROR-BEHIND",
                                 Weight.LOSSY,
                                 "FAILED since an unknown time",
-                                "sfo cdp show files/tank"));
+                                "sfo volume show files/tank"));
     }
 
     @Test

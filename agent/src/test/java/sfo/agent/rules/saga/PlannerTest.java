@@ -110,7 +110,7 @@ class PlannerTest {
                 .containsExactly("verify.iscsi", "servers.iscsi");
     }
 
-    /** Taking an interface down must not wait for a hung auto-service, but unmounting a volume must. */
+    /** Taking an interface down must not wait for a hung job, but unmounting a volume must. */
     @Test
     void autoServicesDependOnlyOnMountsAndAreNotEssential() {
         GroupDefinition services = GROUP.withServices(List.of(Sample.scrub("s", "tank", "@daily", Sample.NOON)));

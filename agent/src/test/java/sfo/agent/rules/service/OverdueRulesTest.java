@@ -131,8 +131,8 @@ class OverdueRulesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "WAITING, sfo auto run g1 offsite",
-        "RUNNING, sfo auto show g1 offsite",
+        "WAITING, sfo job run g1 offsite",
+        "RUNNING, sfo job show g1 offsite",
         "SUSPENDED, sfo status g1",
         "RESUMING, sfo status g1"
     })
@@ -149,7 +149,7 @@ class OverdueRulesTest {
         assertThat(deadline()).isEmpty();
         assertThat(OverdueRules.of(waiting, List.of(waiting, view(ServiceState.RUNNING)), NOW))
                 .map(OverdueRules.Overdue::command)
-                .contains("sfo auto show g1 scrub");
+                .contains("sfo job show g1 scrub");
     }
 
     @Test

@@ -203,7 +203,7 @@ final class Agents {
         attempt(() -> owner.engine.demote(true));
     }
 
-    /** Ends the link, as {@code sfo cdp disable} and {@code sfo cdp enable} do. */
+    /** Ends the link, as {@code sfo volume disable} and {@code sfo volume enable} do. */
     void endLink() {
         attempt(() -> {
             owner.engine.examine();

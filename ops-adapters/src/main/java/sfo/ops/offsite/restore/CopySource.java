@@ -19,7 +19,7 @@ import sfo.protocol.model.Volume;
 
 /** Reads off-site copies back from one kind of sync destination. */
 interface CopySource {
-    /** The newest copy from each auto-service that has a manifest at this destination. */
+    /** The newest copy from each job that has a manifest at this destination. */
     List<Copy> find(Call call) throws HostException;
 
     /** Every state that can be restored, in the order in which they were made. */

@@ -128,8 +128,7 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
             files().fetch(List.of(RsyncCopy.META + "/" + RsyncCopy.BEGUN), scratch.path(), call);
             RunHistory now = RunHistory.read(exec, files().at(), call);
             if (!Set.copyOf(now.paths()).equals(Set.copyOf(history.paths())) || !begun().equals(begun)) {
-                throw new HostException(
-                        "a sync has written to " + location + " during the restore; disable that service");
+                throw new HostException("a sync has written to " + location + " during the restore; disable that job");
             }
         }
 

@@ -67,7 +67,7 @@ final class SmbModuleImport {
             }
             lost.add(SmbModules.MODULES + " = " + module);
             if (SNAPSHOTS.contains(module)) {
-                warnings.add("Previous Versions shows the snapshots of the group's snapshot services on btrfs or ZFS,"
+                warnings.add("Previous Versions shows the snapshots of the group's snapshot jobs on btrfs or ZFS,"
                         + " and not those that the old server took.");
             } else if (OTHER_ACLS.contains(module) && !settings.isYes(module + ":ignoresystemacls")) {
                 kept.add("acl_xattr");

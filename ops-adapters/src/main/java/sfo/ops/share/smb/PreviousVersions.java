@@ -4,7 +4,7 @@ import java.util.List;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 
-/** The settings with which vfs_shadow_copy2(8) shows the snapshots of auto-services to a share's clients. */
+/** The settings with which vfs_shadow_copy2(8) shows the snapshots of jobs to a share's clients. */
 final class PreviousVersions {
     static final String MODULE = "shadow_copy2";
 

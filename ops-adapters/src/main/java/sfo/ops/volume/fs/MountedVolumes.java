@@ -12,7 +12,7 @@ import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.volume.snapshot.Snapshots;
 
-/** Gives auto-services access to mounted file systems, including the native features of btrfs and ZFS. */
+/** Gives jobs access to mounted file systems, including the native features of btrfs and ZFS. */
 public final class MountedVolumes implements Place {
     private final Exec exec;
     private final Zfs zfs;

@@ -131,7 +131,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         List<Zfs.Pool> pools = zfs.pools(call);
         String guid = guid(resource, call)
                 .orElseThrow(() -> new HostException("zdb -l found no ZFS pool on " + disk(resource)
-                        + "; expected pool " + name + ", which is created with the volume (sfo cdp create)"));
+                        + "; expected pool " + name + ", which is created with the volume (sfo volume create)"));
         Optional<Zfs.Pool> ours = ours(pools, Optional.of(guid), resource);
         if (ours.isPresent() && !isPlaced(ours.get(), resource)) {
             // The pool is imported under another name or root. Export it so that it can be imported correctly.

@@ -86,8 +86,7 @@ public record SubvolumeTree(Exec exec, Path root) {
                 graft(root + "/" + child, source.path(), staging + "/" + child, call);
             } catch (IOException e) {
                 throw new HostException(
-                        "subvolume " + root + "/" + child + " was moved during the snapshot. Run the service again.",
-                        e);
+                        "subvolume " + root + "/" + child + " was moved during the snapshot. Run the job again.", e);
             }
         }
         new SubvolumeTree(exec, staging).setReadOnly(children, true, call);
@@ -96,7 +95,7 @@ public record SubvolumeTree(Exec exec, Path root) {
 
     private void graft(String child, Path source, String placeholder, Call call) throws HostException {
         if (!exec.need(call, "stat", "--printf=%i", placeholder).equals(PLACEHOLDER_INODE)) {
-            throw new HostException("subvolume " + child + " was moved during the snapshot. Run the service again.");
+            throw new HostException("subvolume " + child + " was moved during the snapshot. Run the job again.");
         }
         String parent = placeholder.substring(0, placeholder.lastIndexOf('/'));
         String modified = exec.need(call, "find", parent, "-maxdepth", "0", "-printf", "%T@");

@@ -36,10 +36,11 @@ public final class BackingFindings {
                                     && record.ofThisBoot()
                                     && record.volume().drbd().isEmpty()
                             ? "to discard the change, run: sfo move " + group
-                                    + "; to copy it to the replica, on " + appliance + " run: sfo cdp resync " + group
+                                    + "; to copy it to the replica, on " + appliance + " run: sfo volume resync "
+                                    + group
                                     + "/"
                                     + record.volume().name()
-                            : "wait until the copies have been compared; see: sfo cdp show " + group);
+                            : "wait until the copies have been compared; see: sfo volume show " + group);
         }
         return ReasonCode.BACKING_CHANGED.lossy(
                 text + ", so the replica may be damaged",

@@ -48,7 +48,7 @@ record SnapshotFindings(Zfs zfs, String group, Volume volume) {
 
     private Reason unchecked(HostException cause) {
         return ReasonCode.VOLUME_UNCHECKED.warns(
-                "cannot inspect volume " + name() + ": " + cause.getMessage(), "sfo cdp show " + name());
+                "cannot inspect volume " + name() + ": " + cause.getMessage(), "sfo volume show " + name());
     }
 
     private String name() {

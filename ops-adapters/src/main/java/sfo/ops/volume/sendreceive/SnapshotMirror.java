@@ -276,7 +276,7 @@ public final class SnapshotMirror implements Mirror, CountedProgress, AutoClosea
                             .equals(volume.common())) {
                 throw new HostException(volume.common().orElse("") + " is already used by volume " + other
                         + ", possibly left over from a creation that another appliance refused; expected an unused location. If "
-                        + other + " is not in the volume list (sfo cdp show), run: rm "
+                        + other + " is not in the volume list (sfo volume show), run: rm "
                         + data.resolve(other + ".json"));
             }
         }

@@ -256,7 +256,7 @@ final class SnapshotSender {
         } catch (IOException e) {
             throw new HostException(
                     "cannot send snapshots of volume " + target.volume() + " to " + target.host() + ": "
-                            + e.getMessage() + "; on that appliance, run: sfo cdp show " + target.volume(),
+                            + e.getMessage() + "; on that appliance, run: sfo volume show " + target.volume(),
                     e);
         } finally {
             link = null;

@@ -116,7 +116,7 @@ final class VersionTransfer {
         try {
             for (String version = from.hear(); !version.isEmpty(); version = from.hear()) {
                 if (!SnapServices.isAutomatic(version)) {
-                    throw new HostException("\"" + version + "\" is not the name of an auto-service's snapshot");
+                    throw new HostException("\"" + version + "\" is not the name of a job's snapshot");
                 }
                 versions.receive(
                         version,

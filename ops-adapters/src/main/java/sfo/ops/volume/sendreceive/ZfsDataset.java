@@ -586,7 +586,7 @@ final class ZfsDataset extends SnapshotStore {
         if (exists(call)) {
             throw new HostException(
                     "dataset " + dataset
-                            + " contains local writes that a snapshot from the peer would overwrite; expected a replica; run: sfo cdp show");
+                            + " contains local writes that a snapshot from the peer would overwrite; expected a replica; run: sfo volume show");
         }
     }
 

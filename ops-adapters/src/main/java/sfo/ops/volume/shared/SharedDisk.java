@@ -424,7 +424,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         if (record.isEmpty()) {
             return List.of(ReasonCode.MIRROR_MISSING.blocks(
                     "this appliance has no record of volume " + group + "/" + volume.name(),
-                    "sfo cdp show " + group + "/" + volume.name()));
+                    "sfo volume show " + group + "/" + volume.name()));
         }
         return identity(group, volume).findings(record.get());
     }

@@ -71,7 +71,7 @@ public record ManifestProperties(Commands host, String snapshot) {
                 new GZIPInputStream(new ByteArrayInputStream(Base64.getDecoder().decode(text)))) {
             return new String(in.readNBytes(CopyManifest.MAX_BYTES), StandardCharsets.UTF_8);
         } catch (IOException | IllegalArgumentException e) {
-            throw new Invalid("property", PROPERTY, "the value that a sync service set (" + e + ")");
+            throw new Invalid("property", PROPERTY, "the value that a sync job set (" + e + ")");
         }
     }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.HostException;
 
-/** Volumes of one host, as auto-services see them. */
+/** Volumes of one host, as jobs see them. */
 public interface Place {
     /**
      * The volume's mount point.

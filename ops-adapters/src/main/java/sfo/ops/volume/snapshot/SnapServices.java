@@ -27,7 +27,7 @@ public final class SnapServices {
         return ".sfo/auto/" + service + ".kind";
     }
 
-    /** Whether the name has the form that auto-services use. Such a name is safe in paths and commands. */
+    /** Whether the name has the form that jobs use. Such a name is safe in paths and commands. */
     public static boolean isAutomatic(String snapshot) {
         return NAME.matcher(snapshot).matches();
     }

@@ -210,13 +210,13 @@ class RoundTripTest extends Sandbox {
         assertThatThrownBy(() -> restores.restore(group, TANK, copies, call())).isInstanceOf(HostException.class);
         failing = "nothing";
         assertThat(restores.content("g1", "tank", copies)).isEqualTo(Content.COPYING);
-        assertThatThrownBy(() -> sync("new", service(vault))).hasMessageContaining("sfo auto adopt");
+        assertThatThrownBy(() -> sync("new", service(vault))).hasMessageContaining("sfo job adopt");
         sh("touch new/data/.file.partial");
         restores.restore(group, TANK, copies, call());
         assertThat(dir.resolve("new/data/.file.partial")).doesNotExist();
         restores.finish("g1", "tank", copies);
         assertThat(sync("new", service(vault))).startsWith("0 files copied");
-        assertThatThrownBy(() -> sync("old", service(vault))).hasMessageContaining("sfo auto adopt");
+        assertThatThrownBy(() -> sync("old", service(vault))).hasMessageContaining("sfo job adopt");
     }
 
     @Test

@@ -17,7 +17,7 @@ import sfo.protocol.model.SmbModules;
 import sfo.testing.HostTest;
 
 /**
- * Tests that Samba finds snapshots under the names and paths that auto-services use. Plain directories stand in for the
+ * Tests that Samba finds snapshots under the names and paths that jobs use. Plain directories stand in for the
  * snapshots.
  */
 @HostTest

@@ -149,7 +149,7 @@ public final class HealthChecks {
     /**
      * Adds the findings of all responding members to the answer of {@code sfo check}.
      *
-     * @param destinations whether the members log in to the destinations of auto-services. A periodic check does not,
+     * @param destinations whether the members log in to the destinations of jobs. A periodic check does not,
      *     because repeated failures can get an appliance banned there
      */
     public CompletionStage<Answer> withFindings(Answer answer, boolean destinations) {

@@ -49,7 +49,7 @@ final class CopySearch {
                     add(service.destination());
                 } catch (HostException | Invalid e) {
                     findings.add(ReasonCode.COPY_OMITS.warns(
-                            "the copy of auto-service " + service.name() + " is not used: " + e.getMessage(),
+                            "the copy of job " + service.name() + " is not used: " + e.getMessage(),
                             "if it has moved, name it with another --from"));
                 }
             }

@@ -53,7 +53,7 @@ record GroupRecovery(AgentContext agent, GroupsPart part, GroupAccess access) {
                     if (e != null) {
                         return completedFuture(Answer.refused(
                                 "Group " + group.name() + " cannot be restored: " + Failures.why(e)
-                                        + "\nIf its data disks are lost, restore it from the copy of a sync service: sfo restore "
+                                        + "\nIf its data disks are lost, restore it from the copy of a sync job: sfo restore "
                                         + group.name() + " --from DESTINATION",
                                 List.of()));
                     }

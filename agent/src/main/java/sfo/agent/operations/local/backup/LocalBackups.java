@@ -84,7 +84,7 @@ public record LocalBackups(
                         backup.name(),
                         d -> RestoreRules.rolledBack(d, backup),
                         LocalShares.Directories.IGNORED,
-                        "The shares, targets and services of group " + backup.name() + " are restored",
+                        "The shares, targets and jobs of group " + backup.name() + " are restored",
                         by)
                 .thenCompose(answer -> health.withOffline(backup.name(), answer));
     }

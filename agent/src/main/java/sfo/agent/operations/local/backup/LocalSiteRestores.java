@@ -277,7 +277,7 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
                 host().restore(group, group.volume(name).orElseThrow(), source.of(name), call);
             } catch (HostException e) {
                 throw String.valueOf(e.getMessage()).matches("(?s).*(No space left|out of space).*")
-                        ? new HostException(e.getMessage() + "; to make room, see: sfo cdp grow --help", e)
+                        ? new HostException(e.getMessage() + "; to make room, see: sfo volume grow --help", e)
                         : e;
             }
             progress.accept(new Progress("restore", name, title, "done", (System.nanoTime() - start) / 1_000_000, ""));

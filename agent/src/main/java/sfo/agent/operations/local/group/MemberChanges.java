@@ -89,7 +89,7 @@ public record MemberChanges(GroupAccess access, LocalVolumes volumes) {
     private static Answer unmirrored(Answer answer, String group, Throwable e) {
         return Answer.of(
                 ExitCode.NEEDS_ATTENTION,
-                answer.text() + "; failed to restart the group's mirrors: " + Failures.why(e) + "; see: sfo cdp show "
-                        + group);
+                answer.text() + "; failed to restart the group's mirrors: " + Failures.why(e)
+                        + "; see: sfo volume show " + group);
     }
 }

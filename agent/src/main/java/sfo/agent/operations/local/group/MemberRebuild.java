@@ -140,7 +140,7 @@ record MemberRebuild(GroupsPart part, GroupAccess access, Replicas replicas) {
         return access.change(
                 c.group(),
                 d -> DefinitionRules.withRebuilt(d, c),
-                "Member " + c.in().orElseThrow() + " is set up again. To follow its resync, run: sfo cdp show "
+                "Member " + c.in().orElseThrow() + " is set up again. To follow its resync, run: sfo volume show "
                         + c.group(),
                 by);
     }

@@ -33,7 +33,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 
-/** Changes a group's auto-services, and reports their runs on the active appliance. */
+/** Changes a group's jobs, and reports their runs on the active appliance. */
 public record LocalServices(GroupsPart part, GroupAccess access, ApplianceOperations appliance)
         implements ServiceOperations {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
@@ -45,8 +45,7 @@ public record LocalServices(GroupsPart part, GroupAccess access, ApplianceOperat
         AutoService service = n.service();
         UnaryOperator<GroupDefinition> change =
                 d -> AutoRules.with(n.replaces() ? AutoRules.without(d, service.name()) : d, service);
-        String done =
-                "auto-service " + service.name() + " is scheduled; see: sfo auto show " + group + " " + service.name();
+        String done = "job " + service.name() + " is scheduled; see: sfo job show " + group + " " + service.name();
         return access.ifPossible(
                 group,
                 change,
@@ -104,7 +103,7 @@ public record LocalServices(GroupsPart part, GroupAccess access, ApplianceOperat
     @Override
     public CompletionStage<Answer> service(Requests.ServiceVerb verb, String group, String name, Operator by) {
         Instant now = Instant.now();
-        String what = "auto-service " + name;
+        String what = "job " + name;
         return switch (verb) {
             case ENABLE -> access.change(group, d -> AutoRules.enabled(d, name, true, now), what + " is enabled", by);
             case DISABLE ->
@@ -144,8 +143,7 @@ public record LocalServices(GroupsPart part, GroupAccess access, ApplianceOperat
         return HostAction.run(part, access, group, by, definition -> {
             AutoService service = AutoRules.need(definition, name);
             if (service.destination().isEmpty()) {
-                throw new Invalid(
-                        "auto-service", service.name(), "a --sync or --tier service; others have no destination");
+                throw new Invalid("job", service.name(), "a --sync or --tier job; others have no destination");
             }
             return part.host()
                     .serviceRuns()

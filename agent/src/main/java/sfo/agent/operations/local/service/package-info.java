@@ -1,4 +1,4 @@
-/** Operations on a group's auto-services and systemd units. */
+/** Operations on a group's jobs and systemd units. */
 @NullMarked
 package sfo.agent.operations.local.service;
 

@@ -54,7 +54,7 @@ public final class LocalGrowth implements GrowthOperations {
     public CompletionStage<Answer> growVolume(
             String group, String name, long bytes, boolean dryRun, Operator by, Consumer<Progress> progress) {
         if (!busy.add(group)) {
-            return completedFuture(Answers.busy(group, "cdp grow"));
+            return completedFuture(Answers.busy(group, "volume grow"));
         }
         return access.ifPossible(
                         group,
@@ -94,7 +94,7 @@ public final class LocalGrowth implements GrowthOperations {
                             : completedFuture(Answer.done("Volume " + name
                                     + (pending ? " is growing to " : " already has the size ") + size + "."));
                 }
-                return pending ? completedFuture(Answers.busy(group.name(), "cdp grow")) : check();
+                return pending ? completedFuture(Answers.busy(group.name(), "volume grow")) : check();
             });
         }
 

@@ -96,7 +96,7 @@ public final class LocalVolumes implements VolumeOperations {
     @Override
     public CompletionStage<Answer> createVolumes(Requests.NewVolumes n, Operator by, Consumer<Progress> progress) {
         if (!creating.add(n.group())) {
-            return CompletableFuture.completedFuture(Answers.busy(n.group(), "cdp create"));
+            return CompletableFuture.completedFuture(Answers.busy(n.group(), "volume create"));
         }
         return CompletableFuture.completedFuture(access)
                 .thenCompose(GroupAccess::definitions)
@@ -285,7 +285,7 @@ public final class LocalVolumes implements VolumeOperations {
                 .map(pattern -> "later matches of " + pattern + " are reported by sfo check; ")
                 .orElse("");
         String kept = n.keepData() ? "its data was kept and is being copied to the replica; " : "";
-        return mounted + kept + remembered + "see: sfo cdp show " + n.group();
+        return mounted + kept + remembered + "see: sfo volume show " + n.group();
     }
 
     /**
@@ -423,7 +423,7 @@ public final class LocalVolumes implements VolumeOperations {
             return wanted
                     ? awaitStart(group, volume, Call.within(UndoRules.MIRROR_BEGINS))
                     : CompletableFuture.completedFuture(Answer.done(
-                            "volume " + volume.name() + " is no longer mirrored; see: sfo cdp show " + group));
+                            "volume " + volume.name() + " is no longer mirrored; see: sfo volume show " + group));
         });
     }
 
@@ -436,7 +436,7 @@ public final class LocalVolumes implements VolumeOperations {
                             if (state.sync() == Sync.REPLICATING || state.sync() == Sync.SYNCING) {
                                 return CompletableFuture.completedFuture(Answer.done("volume " + volume.name()
                                         + (state.sync() == Sync.SYNCING ? " is being resynchronized" : " is mirrored")
-                                        + "; see: sfo cdp show " + group));
+                                        + "; see: sfo volume show " + group));
                             }
                             List<Reason> reasons = new ArrayList<>(unusable(volume, known));
                             if (reasons.isEmpty() && !patience.left().isZero()) {

@@ -24,7 +24,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 
 /**
- * {@code sfo cdp convert}. It stores the new definition while the built-in mirror is still running, and then restarts
+ * {@code sfo volume convert}. It stores the new definition while the built-in mirror is still running, and then restarts
  * the group. Each member converts its own replica at the next promotion or resync, so an interruption leaves nothing to
  * undo.
  */
@@ -105,7 +105,7 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
                         .thenApply(unfinished -> restarted.exit() == ExitCode.DONE && !unfinished
                                 ? Answer.done("Volume " + volume.name() + " now uses DRBD, on "
                                         + DrbdPlanning.describeLink(volume)
-                                        + ". It is being copied to the replica; see: sfo cdp show " + group)
+                                        + ". It is being copied to the replica; see: sfo volume show " + group)
                                 : Answer.of(
                                                 ExitCode.NEEDS_ATTENTION,
                                                 "The conversion is unfinished: " + restarted.text()

@@ -126,7 +126,7 @@ public final class GroupLifecycle {
             operation.finish(Answers.wrongAppliance(context, "destroy"));
         } else if (!context.definition().volumes().isEmpty()) {
             operation.refuse("cannot destroy group " + context.group()
-                    + ": it still has volumes. No changes were made. First run: sfo cdp destroy " + context.group()
+                    + ": it still has volumes. No changes were made. First run: sfo volume destroy " + context.group()
                     + "/"
                     + context.definition().volumes().get(0).name());
         } else if (context.isActive()) {

@@ -78,7 +78,7 @@ public final class HandoverPreparation {
             // The home was resumed without some writes that another member has. Let the operator discard those writes.
             context.emit(new MemberEffect.AcceptLoss(true));
             operation.finish(Answer.done(home + " is already serving group " + context.group()
-                    + ". Diverged writes on the other members will be discarded and saved as split-brain copies, and their replicas resynced. To follow progress, run: sfo cdp show "
+                    + ". Diverged writes on the other members will be discarded and saved as split-brain copies, and their replicas resynced. To follow progress, run: sfo volume show "
                     + context.group()));
         } else {
             operation.refuse("there is nothing to undo: " + home + " is the home of group " + context.group());

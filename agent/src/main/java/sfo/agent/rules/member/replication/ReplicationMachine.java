@@ -444,7 +444,7 @@ public final class ReplicationMachine {
         boolean disabled = mirror.sync() == Sync.SOLO
                 && assignment.filter(it -> it.unmirrored().contains(volume)).isPresent();
         String why = disabled
-                ? "mirroring was disabled by an operator; to enable it, run: sfo cdp enable " + group + "/" + volume
+                ? "mirroring was disabled by an operator; to enable it, run: sfo volume enable " + group + "/" + volume
                 : obstacles.getOrDefault(volume, "");
         return why.isEmpty() ? mirror : mirror.explainedToo(why);
     }

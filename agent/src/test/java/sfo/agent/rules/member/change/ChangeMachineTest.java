@@ -576,7 +576,7 @@ class ChangeMachineTest {
                 .extracting(Reason::code)
                 .containsExactly("WRONG-APPLIANCE");
         OneMember a = OneMember.serving("a", GROUP, A1).wants(DESTROY);
-        assertThat(a.answer()).satisfies(Says.refusal("still has volumes", "sfo cdp destroy files/tank"));
+        assertThat(a.answer()).satisfies(Says.refusal("still has volumes", "sfo volume destroy files/tank"));
         assertThat(a.events()).isEmpty();
         OneMember served = OneMember.serving("a", BARE, A1).booted("next").wants(DESTROY);
         assertThat(served.answer().reasons())

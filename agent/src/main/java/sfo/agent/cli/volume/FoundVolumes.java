@@ -25,8 +25,8 @@ import sfo.protocol.model.GroupDefinition;
             "List the DRBD resources, btrfs subvolumes, ZFS pools and mirrors found on this appliance.",
             "Each entry shows the volume that uses it, or the command that adds it to a group. No changes are made."
         },
-        footer = {"", "Examples:", "  sfo cdp found g1", "  sfo cdp create g1 --drbd 'web-*'"})
-final class CdpFound extends Look {
+        footer = {"", "Examples:", "  sfo volume found g1", "  sfo volume create g1 --drbd 'web-*'"})
+final class FoundVolumes extends Look {
     @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group to which the storage would be added.")
     @Nullable
     String group;

@@ -17,22 +17,22 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 
 @Command(
-        name = "cdp",
-        aliases = "volume",
-        description = "Manage a group's volumes and their replication (AutoCDP).",
+        name = "volume",
+        aliases = "cdp",
+        description = "Manage a group's volumes and their replication.",
         subcommands = {
-            CdpCreate.class,
-            CdpCommands.Show.class,
-            CdpFound.class,
+            CreateVolume.class,
+            VolumeCommands.Show.class,
+            FoundVolumes.class,
             GrowVolume.class,
             ConvertVolume.class,
-            CdpCommands.Encrypt.class,
-            CdpCommands.Enable.class,
-            CdpCommands.Disable.class,
-            CdpCommands.Resync.class,
-            CdpCommands.Destroy.class
+            VolumeCommands.Encrypt.class,
+            VolumeCommands.Enable.class,
+            VolumeCommands.Disable.class,
+            VolumeCommands.Resync.class,
+            VolumeCommands.Destroy.class
         })
-public final class CdpCommands extends CommandGroup {
+public final class VolumeCommands extends CommandGroup {
     /** A volume and its group. The operator may omit the group if the volume's name is unique. */
     record Found(GroupDefinition group, String volume) {}
 
@@ -51,7 +51,7 @@ public final class CdpCommands extends CommandGroup {
                 return find(name, all);
             }
             if (!session().console.canAsk()) {
-                throw new Session.Usage("VOLUME is missing: expected " + oneOf(there, "sfo cdp create"));
+                throw new Session.Usage("VOLUME is missing: expected " + oneOf(there, "sfo volume create"));
             }
             return session().ask("volume", there.size() == 1 ? there.get(0) : "", text -> find(text, all));
         }
@@ -71,7 +71,7 @@ public final class CdpCommands extends CommandGroup {
                             .map(v -> new Found(g, v.name())))
                     .toList();
             if (fitting.size() != 1) {
-                throw Invalid.notFound("volume", text, oneOf(names(all), "sfo cdp create"));
+                throw Invalid.notFound("volume", text, oneOf(names(all), "sfo volume create"));
             }
             return fitting.get(0);
         }
@@ -95,7 +95,7 @@ public final class CdpCommands extends CommandGroup {
     @Command(
             name = "show",
             description = "Show volumes, their replication state and, on the active appliance, their used space.",
-            footer = {"", "Examples:", "  sfo cdp show", "  sfo cdp show tank"})
+            footer = {"", "Examples:", "  sfo volume show", "  sfo volume show tank"})
     static final class Show extends Look {
         @Parameters(
                 arity = "0..1",
@@ -120,9 +120,9 @@ public final class CdpCommands extends CommandGroup {
                 throw Invalid.notFound(
                         "volume",
                         name,
-                        oneOf(all.stream().map(MirrorTable.Row::name).toList(), "sfo cdp create"));
+                        oneOf(all.stream().map(MirrorTable.Row::name).toList(), "sfo volume create"));
             }
-            return Answer.done(shown.isEmpty() ? "No volumes found. To create one, run: sfo cdp create" : "", shown);
+            return Answer.done(shown.isEmpty() ? "No volumes found. To create one, run: sfo volume create" : "", shown);
         }
 
         @Override
@@ -139,7 +139,7 @@ public final class CdpCommands extends CommandGroup {
                 "Replication pauses, and then copies only the changes. Firewalls must first allow the volume's port as UDP"
                         + " between the members, and the interfaces sfo-wg*."
             },
-            footer = {"", "Example: sfo cdp encrypt g1/tank"})
+            footer = {"", "Example: sfo volume encrypt g1/tank"})
     static final class Encrypt extends OnVolume {
         @Override
         protected Answer run() {
@@ -153,7 +153,7 @@ public final class CdpCommands extends CommandGroup {
     @Command(
             name = "enable",
             description = "Resume replication of a volume, and copy the changes made while it was disabled.",
-            footer = {"", "Example: sfo cdp enable tank"})
+            footer = {"", "Example: sfo volume enable tank"})
     static final class Enable extends OnVolume {
         @Override
         protected Answer run() {
@@ -165,7 +165,7 @@ public final class CdpCommands extends CommandGroup {
             name = "disable",
             description =
                     "Pause replication of a volume. The volume stays in service, but its replica becomes out of date.",
-            footer = {"", "Example: sfo cdp disable tank"})
+            footer = {"", "Example: sfo volume disable tank"})
     static final class Disable extends OnVolume {
         @Override
         protected Answer run() {
@@ -179,7 +179,7 @@ public final class CdpCommands extends CommandGroup {
             description =
                     "Compare a volume with its replica by checksum and copy the differences (DRBD copies everything)."
                             + " A failover needs --accept-loss until the resync finishes.",
-            footer = {"", "Example: sfo cdp resync tank"})
+            footer = {"", "Example: sfo volume resync tank"})
     static final class Resync extends OnVolume {
         @Override
         protected Answer run() {
@@ -196,7 +196,7 @@ public final class CdpCommands extends CommandGroup {
                 "Warning: backing files that the agent created are deleted with all their data. Devices that you"
                         + " supplied, files added with --keep-data and subvolumes that existed before are left unchanged."
             },
-            footer = {"", "Example: sfo cdp destroy g1/tank"})
+            footer = {"", "Example: sfo volume destroy g1/tank"})
     static final class Destroy extends OnVolume {
         @Override
         protected Answer run() {

@@ -42,22 +42,22 @@ import sfo.protocol.model.Volume;
         footer = {
             "",
             "Examples:",
-            "  sfo cdp create g1/tank --size 100G",
-            "  sfo cdp create g1/docs --size 100G --fs btrfs",
-            "  sfo cdp create g1/tank --size 2T --fs xfs --backing a=/dev/sdb --backing b=/dev/sdc",
-            "  sfo cdp create g1/pool --size 1T --fs zfs --backing a=/dev/sdd --backing b=/dev/sdd",
-            "  sfo cdp create g1/files --keep-data --backing a=/dev/sde1 --backing b=/dev/sde",
-            "  sfo cdp create g1/fast --engine drbd --backing a=/dev/sdf --backing b=/dev/sdf",
-            "  sfo cdp create g1/db --drbd r0 --size 500G",
-            "  sfo cdp create g1/vm --shared /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 --size 4T",
-            "  sfo cdp create g1/vm --iscsi 10.78.0.9,iqn.2026-01.com.example:vm --size 4T",
-            "  sfo cdp create g1/home --btrfs /srv/pool/home",
-            "  sfo cdp create g1/home --zfs tank/home",
-            "  sfo cdp create g1 --drbd 'web-*' --dry-run",
-            "  sfo cdp create g1 --btrfs '/srv/pool/*'",
-            "  sfo cdp create g1/scratch --size 10G --mode async --on-link-loss solo"
+            "  sfo volume create g1/tank --size 100G",
+            "  sfo volume create g1/docs --size 100G --fs btrfs",
+            "  sfo volume create g1/tank --size 2T --fs xfs --backing a=/dev/sdb --backing b=/dev/sdc",
+            "  sfo volume create g1/pool --size 1T --fs zfs --backing a=/dev/sdd --backing b=/dev/sdd",
+            "  sfo volume create g1/files --keep-data --backing a=/dev/sde1 --backing b=/dev/sde",
+            "  sfo volume create g1/fast --engine drbd --backing a=/dev/sdf --backing b=/dev/sdf",
+            "  sfo volume create g1/db --drbd r0 --size 500G",
+            "  sfo volume create g1/vm --shared /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 --size 4T",
+            "  sfo volume create g1/vm --iscsi 10.78.0.9,iqn.2026-01.com.example:vm --size 4T",
+            "  sfo volume create g1/home --btrfs /srv/pool/home",
+            "  sfo volume create g1/home --zfs tank/home",
+            "  sfo volume create g1 --drbd 'web-*' --dry-run",
+            "  sfo volume create g1 --btrfs '/srv/pool/*'",
+            "  sfo volume create g1/scratch --size 10G --mode async --on-link-loss solo"
         })
-final class CdpCreate extends Subcommand {
+final class CreateVolume extends Subcommand {
     /**
      * Matches an iSCSI LUN. The LUN number is limited to 199, safely below 256, where udev starts to format numbers
      * differently in device names.
@@ -332,7 +332,7 @@ final class CdpCreate extends Subcommand {
     }
 
     private List<Views.TravelView> found(GroupDefinition group) {
-        return CdpFound.look(this, await(operations().appliance().status()), group)
+        return FoundVolumes.look(this, await(operations().appliance().status()), group)
                 .found();
     }
 
@@ -402,7 +402,7 @@ final class CdpCreate extends Subcommand {
 
     @Override
     protected String render(Object body) {
-        return CdpFound.text((Views.DiscoveryView) body, width());
+        return FoundVolumes.text((Views.DiscoveryView) body, width());
     }
 
     /** @param type the file system type, which is also the option's name */

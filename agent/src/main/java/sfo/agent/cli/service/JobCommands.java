@@ -41,27 +41,27 @@ import sfo.protocol.model.Names;
 import sfo.protocol.model.ServiceRun;
 
 @Command(
-        name = "auto",
-        description =
-                "Manage auto-services: scheduled snapshot, scrub, sync and tiering jobs that run on the active appliance.",
+        name = "job",
+        aliases = "auto",
+        description = "Manage jobs: scheduled snapshots, scrubs, syncs and tiering. They run on the active appliance.",
         subcommands = {
-            AutoCommands.ListVerb.class,
-            AutoCommands.Show.class,
-            AutoCommands.Create.class,
-            AutoCommands.Change.class,
-            AutoCommands.Run.class,
-            AutoCommands.Adopt.class,
-            AutoCommands.Enable.class,
-            AutoCommands.Disable.class,
-            AutoCommands.Destroy.class
+            JobCommands.ListVerb.class,
+            JobCommands.Show.class,
+            JobCommands.Create.class,
+            JobCommands.Change.class,
+            JobCommands.Run.class,
+            JobCommands.Adopt.class,
+            JobCommands.Enable.class,
+            JobCommands.Disable.class,
+            JobCommands.Destroy.class
         })
-public final class AutoCommands extends CommandGroup {
-    /** The options that select the kind of service. */
+public final class JobCommands extends CommandGroup {
+    /** The options that select the kind of job. */
     static final class Kinds {
         @Option(
                 names = "--snap",
                 description =
-                        "Snapshot service: takes read-only snapshots of the volume. They are stored in .snapshots at the"
+                        "Snapshot job: takes read-only snapshots of the volume. They are stored in .snapshots at the"
                                 + " volume's root (btrfs), in the pool (ZFS), or as images beside the backing file or in"
                                 + " the data directory (other file systems on the built-in mirror or managed DRBD).")
         boolean snap;
@@ -69,20 +69,19 @@ public final class AutoCommands extends CommandGroup {
         @Option(
                 names = "--scrub",
                 description =
-                        "Scrub service: reads all data, verifies its checksums (btrfs, ZFS) and compares the mirror's replicas.")
+                        "Scrub job: reads all data, verifies its checksums (btrfs, ZFS) and compares the mirror's replicas.")
         boolean scrub;
 
         @Option(
                 names = "--sync",
                 description =
-                        "Sync service: keeps a copy at another location up to date, using rsync or btrfs or ZFS send streams.")
+                        "Sync job: keeps a copy at another location up to date, using rsync or btrfs or ZFS send streams.")
         boolean sync;
 
         @Option(
                 names = "--tier",
-                description =
-                        "Tiering service: moves matching files to another location. Each file is copied, verified by"
-                                + " checksum and then deleted from the volume.")
+                description = "Tiering job: moves matching files to another location. Each file is copied, verified by"
+                        + " checksum and then deleted from the volume.")
         boolean tier;
 
         List<Kind> chosen() {
@@ -107,7 +106,7 @@ public final class AutoCommands extends CommandGroup {
                 names = "--keep-days",
                 paramLabel = "DAYS",
                 description =
-                        "Delete snapshots older than DAYS days, except the newest. Applies to the same services as --keep. Default for a new stream without --keep: "
+                        "Delete snapshots older than DAYS days, except the newest. Applies to the same jobs as --keep. Default for a new stream without --keep: "
                                 + AutoService.KEEP_DAYS + ".")
         @Nullable
         Integer keepDays;
@@ -116,7 +115,7 @@ public final class AutoCommands extends CommandGroup {
                 names = "--keep-deleted",
                 paramLabel = "DAYS",
                 description =
-                        "Keep the files that a sync with rsync deletes or overwrites for DAYS days, in .sfo/deleted at the destination. The states of that period can be restored. Default for a new service: "
+                        "Keep the files that a sync with rsync deletes or overwrites for DAYS days, in .sfo/deleted at the destination. The states of that period can be restored. Default for a new job: "
                                 + AutoService.KEEP_DAYS + ".")
         @Nullable
         Integer days;
@@ -128,7 +127,7 @@ public final class AutoCommands extends CommandGroup {
 
         @Option(
                 names = "--no-secrets",
-                description = "Leave them out, as a new service does by default. A ZFS stream cannot.")
+                description = "Leave them out, as a new job does by default. A ZFS stream cannot.")
         boolean without;
 
         Optional<Retention> retention() {
@@ -159,7 +158,7 @@ public final class AutoCommands extends CommandGroup {
         @Parameters(
                 arity = "1..2",
                 paramLabel = "[GROUP] NAME",
-                description = "The auto-service. GROUP can be omitted if only one group has a service of this name.")
+                description = "The job. GROUP can be omitted if only one group has a job of this name.")
         List<String> words = new ArrayList<>();
 
         final ServiceView found() {
@@ -173,7 +172,7 @@ public final class AutoCommands extends CommandGroup {
                 List<String> there = all.stream()
                         .map(v -> v.group() + " " + v.service().name())
                         .toList();
-                throw Invalid.notFound("auto-service", String.join(" ", words), oneOf(there, "sfo auto create"));
+                throw Invalid.notFound("job", String.join(" ", words), oneOf(there, "sfo job create"));
             }
             return fitting.get(0);
         }
@@ -199,27 +198,27 @@ public final class AutoCommands extends CommandGroup {
     @Command(
             name = "create",
             description = {
-                "Create a scheduled auto-service.",
-                "The service fails over with the group, so every member must have access to its destination.",
-                "Only one service runs on a volume at a time, but a snapshot can start during a sync."
+                "Create a scheduled job.",
+                "The job fails over with the group, so every member must have access to its destination.",
+                "Only one job runs on a volume at a time, but a snapshot can start during a sync."
                         + " Runs missed during a failover or a pause are made"
                         + " up by a single run."
             },
             footer = {
                 "",
                 "Examples:",
-                "  sfo auto create g1 nightly --snap --volume tank --at \"0 3 * * *\" --zone Europe/Berlin --keep 14",
-                "  sfo auto create g1 weekly --scrub --volume tank --at \"0 4 * * 0\"",
-                "  sfo auto create g1 offsite --sync --volume tank --at \"30 1 * * *\" --to backup@vault:/srv/tank --delete",
-                "  sfo auto create g1 stream --sync --volume pool --at @hourly --to zfs://root@vault/back/pool --keep 24",
-                "  sfo auto create g1 cold --tier --volume tank --path data --at \"0 2 * * 6\" --to /archive/tank"
+                "  sfo job create g1 nightly --snap --volume tank --at \"0 3 * * *\" --zone Europe/Berlin --keep 14",
+                "  sfo job create g1 weekly --scrub --volume tank --at \"0 4 * * 0\"",
+                "  sfo job create g1 offsite --sync --volume tank --at \"30 1 * * *\" --to backup@vault:/srv/tank --delete",
+                "  sfo job create g1 stream --sync --volume pool --at @hourly --to zfs://root@vault/back/pool --keep 24",
+                "  sfo job create g1 cold --tier --volume tank --path data --at \"0 2 * * 6\" --to /archive/tank"
                         + " --older-than 180 --pattern \"*.iso\""
             })
     static final class Create extends OnGroup {
         @Mixin
         DryRun dryRun = new DryRun();
 
-        @Parameters(index = "1", paramLabel = "NAME", description = "The name of the service, unique within the group.")
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name of the job, unique within the group.")
         String name = "";
 
         @Mixin
@@ -228,7 +227,7 @@ public final class AutoCommands extends CommandGroup {
         @Option(
                 names = "--volume",
                 paramLabel = "VOLUME",
-                description = "The volume that the service works on. Optional if the group has only one volume.")
+                description = "The volume that the job works on. Optional if the group has only one volume.")
         @Nullable
         String volume;
 
@@ -295,13 +294,13 @@ public final class AutoCommands extends CommandGroup {
 
         @Option(
                 names = "--replace",
-                description = "Replace the service of this name. If the new one is refused, the old one stays.")
+                description = "Replace the job of this name. If the new one is refused, the old one stays.")
         boolean replaces;
 
         @Override
         protected Answer run() {
             Names.name("group", group);
-            Names.name("auto-service", name);
+            Names.name("job", name);
             List<Kind> chosen = kinds.chosen();
             if (chosen.size() != 1) {
                 throw new Session.Usage("expected exactly one of --snap, --scrub, --sync and --tier");
@@ -362,8 +361,7 @@ public final class AutoCommands extends CommandGroup {
     }
 
     private static String describe(AutoService service) {
-        return "auto-service " + service.name() + " (" + Render.word(service.kind()) + " of volume " + service.volume()
-                + ")";
+        return "job " + service.name() + " (" + Render.word(service.kind()) + " of volume " + service.volume() + ")";
     }
 
     private static Optional<String> keepsDeleted(AutoService service) {
@@ -376,13 +374,13 @@ public final class AutoCommands extends CommandGroup {
     @Command(
             name = "set",
             description = {
-                "Change when a service runs and what it copies and keeps, and stop any run in progress.",
+                "Change when a job runs and what it copies and keeps, and stop any run in progress.",
                 "--keep and --keep-days replace both limits."
             },
-            footer = {"", "Example: sfo auto set g1 offsite --keep-deleted 30 --secrets"})
+            footer = {"", "Example: sfo job set g1 offsite --keep-deleted 30 --secrets"})
     static final class Change extends WithDryRun {
 
-        @Option(names = "--at", paramLabel = "CRON", description = "The new schedule, in the service's time zone.")
+        @Option(names = "--at", paramLabel = "CRON", description = "The new schedule, in the job's time zone.")
         @Nullable
         String at;
 
@@ -422,7 +420,7 @@ public final class AutoCommands extends CommandGroup {
                         change,
                         "Change " + describe(view.service()) + "." + plan(changed(view.service(), now)));
             }
-            String done = "auto-service " + name + " was changed; this applies from its next run"
+            String done = "job " + name + " was changed; this applies from its next run"
                     + (copy.secrets().isPresent() ? ", and not to snapshots that it has already sent" : "");
             return await(operations().services().changeService(view.group(), change, done, operator()));
         }
@@ -442,8 +440,8 @@ public final class AutoCommands extends CommandGroup {
 
     @Command(
             name = "list",
-            description = "List auto-services with their next run time and last result.",
-            footer = {"", "Examples:", "  sfo auto list", "  sfo auto list g1 --snap"})
+            description = "List jobs with their next run time and last result.",
+            footer = {"", "Examples:", "  sfo job list", "  sfo job list g1 --snap"})
     static final class ListVerb extends Look.AtGroups {
 
         @Mixin
@@ -459,14 +457,13 @@ public final class AutoCommands extends CommandGroup {
                     .filter(v -> group == null || v.group().equals(group))
                     .filter(v -> chosen.isEmpty() || chosen.contains(v.service().kind()))
                     .toList();
-            return Answer.done(
-                    shown.isEmpty() ? "No auto-services found. To create one, run: sfo auto create" : "", shown);
+            return Answer.done(shown.isEmpty() ? "No jobs found. To create one, run: sfo job create" : "", shown);
         }
 
         @Override
         protected String render(Object body) {
             List<ServiceView> all = Render.all(ServiceView.class, body);
-            Table table = new Table("").row("GROUP", "SERVICE", "KIND", "VOLUME", "STATE", "NEXT", "LAST RUN");
+            Table table = new Table("").row("GROUP", "JOB", "KIND", "VOLUME", "STATE", "NEXT", "LAST RUN");
             all.forEach(v -> table.row(
                     v.group(),
                     v.service().name(),
@@ -494,8 +491,8 @@ public final class AutoCommands extends CommandGroup {
 
     @Command(
             name = "show",
-            description = "Show an auto-service and its recent runs.",
-            footer = {"", "Example: sfo auto show g1 nightly"})
+            description = "Show a job and its recent runs.",
+            footer = {"", "Example: sfo job show g1 nightly"})
     static final class Show extends OnService {
         @Override
         protected Answer run() {
@@ -536,7 +533,7 @@ public final class AutoCommands extends CommandGroup {
                     .forEach(run -> table.row(
                             run.started().truncatedTo(ChronoUnit.SECONDS).toString(),
                             line(run, session().now())));
-            return "auto-service " + s.name() + " of group " + v.group() + "\n" + table.text(width());
+            return "job " + s.name() + " of group " + v.group() + "\n" + table.text(width());
         }
 
         private static Optional<String> keeps(AutoService service) {
@@ -569,10 +566,10 @@ public final class AutoCommands extends CommandGroup {
     @Command(
             name = "run",
             description = {
-                "Run an auto-service now, even if it is disabled.",
+                "Run a job now, even if it is disabled.",
                 "If you interrupt the command, the run continues in the agent."
             },
-            footer = {"", "Example: sfo auto run g1 nightly"})
+            footer = {"", "Example: sfo job run g1 nightly"})
     static final class Run extends WithDryRun {
 
         @Override
@@ -590,8 +587,8 @@ public final class AutoCommands extends CommandGroup {
     @Command(
             name = "adopt",
             description =
-                    "Let a sync or tiering service write to a destination that was replaced, or that holds another volume's data.",
-            footer = {"", "Example: sfo auto adopt g1 offsite"})
+                    "Let a sync or tiering job write to a destination that was replaced, or that holds another volume's data.",
+            footer = {"", "Example: sfo job adopt g1 offsite"})
     static final class Adopt extends OnService {
         @Option(
                 names = "--accept-loss",
@@ -614,8 +611,8 @@ public final class AutoCommands extends CommandGroup {
 
     @Command(
             name = "enable",
-            description = "Enable an auto-service's schedule. Runs that were due while it was disabled are skipped.",
-            footer = {"", "Example: sfo auto enable g1 nightly"})
+            description = "Enable a job's schedule. Runs that were due while it was disabled are skipped.",
+            footer = {"", "Example: sfo job enable g1 nightly"})
     static final class Enable extends WithDryRun {
 
         @Override
@@ -628,8 +625,8 @@ public final class AutoCommands extends CommandGroup {
 
     @Command(
             name = "disable",
-            description = "Disable an auto-service's schedule, and stop any run in progress.",
-            footer = {"", "Example: sfo auto disable g1 nightly"})
+            description = "Disable a job's schedule, and stop any run in progress.",
+            footer = {"", "Example: sfo job disable g1 nightly"})
     static final class Disable extends WithDryRun {
 
         @Override
@@ -640,8 +637,8 @@ public final class AutoCommands extends CommandGroup {
 
     @Command(
             name = "destroy",
-            description = "Remove an auto-service, and stop any run in progress. Its snapshots and copies are kept.",
-            footer = {"", "Example: sfo auto destroy g1 nightly"})
+            description = "Remove a job, and stop any run in progress. Its snapshots and copies are kept.",
+            footer = {"", "Example: sfo job destroy g1 nightly"})
     static final class Destroy extends WithDryRun {
 
         @Override
@@ -650,7 +647,7 @@ public final class AutoCommands extends CommandGroup {
                 return preview("Remove", " A run in progress is stopped. Its snapshots and copies are kept.");
             }
             ServiceView view = found();
-            String question = "Remove auto-service " + view.service().name() + " from group " + view.group() + "?";
+            String question = "Remove job " + view.service().name() + " from group " + view.group() + "?";
             return ifConfirmed(question, () -> act(Requests.ServiceVerb.DESTROY));
         }
     }
