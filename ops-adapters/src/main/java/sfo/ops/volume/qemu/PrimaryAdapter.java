@@ -10,7 +10,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.engine.VolumeLock;
-import sfo.ops.volume.qemu.provisioning.FrontEndNeeds;
+import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.state.Claims;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;

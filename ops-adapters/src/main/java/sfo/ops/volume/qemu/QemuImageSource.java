@@ -3,6 +3,7 @@ package sfo.ops.volume.qemu;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns;
@@ -40,7 +41,7 @@ record QemuImageSource(Exec exec, CoreDaemon core, FrontEnd front, FileSystemFre
                 throw new ServiceRuns.ViewInUse("the built-in mirror cannot copy volume "
                         + backing.volume().name() + " to an image while a sync is reading it");
             }
-            core.holdInstant(backing, image, call);
+            core.holdInstant(backing.volume().bytes(), CoreDaemon.rawImage(image), Optional.empty(), call);
             return image;
         });
         // The daemon also writes to the image, with identical data. Use one request at a time, because QEMU 7.2 may

@@ -2,8 +2,8 @@ package sfo.ops.volume.qemu;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
@@ -17,7 +17,6 @@ import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
-import sfo.protocol.json.Json;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
@@ -76,7 +75,7 @@ record ReplicaCopy(
                 if (record.role() != Role.SECONDARY || record.sync() != Sync.REPLICATING) {
                     throw new HostException("the replica of volume " + file.volume + " is not up to date");
                 }
-                core.holdInstantAt(instant(), backing, saved, call);
+                core.holdInstant(backing.volume().bytes(), saved, Optional.of(instant()), call);
             });
         }
         createQcow2(overlay, backing.volume().bytes(), call);
@@ -93,14 +92,7 @@ record ReplicaCopy(
                 Map.of("driver", "file", "filename", overlay.toString()),
                 "backing",
                 Map.of("driver", "file", "filename", instant().toString(), "read-only", true, "locking", "off"));
-        daemon.start(
-                List.of(
-                        "--blockdev",
-                        Json.text(copy),
-                        "--export",
-                        "type=fuse,id=file,node-name=copy,writable=on,growable=off,mountpoint="
-                                + StorageDaemon.escaped(disk())),
-                call);
+        daemon.startFuse(copy, disk(), call);
     }
 
     /** Creates the file for the overwritten blocks, and returns its node. */
@@ -126,7 +118,7 @@ record ReplicaCopy(
             if (core.exportsInstant("nbd", call)) {
                 throw new HostException("a snapshot image of volume " + file.volume + " is being taken");
             }
-            core.holdInstantAt(instant(), backing, saved, call);
+            core.holdInstant(backing.volume().bytes(), saved, Optional.of(instant()), call);
             return saved;
         });
     }

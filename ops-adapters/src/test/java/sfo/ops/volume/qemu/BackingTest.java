@@ -3,6 +3,7 @@ package sfo.ops.volume.qemu;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.config.load.Settings;
@@ -31,7 +32,7 @@ class BackingTest extends Sandbox {
         backing.make();
         CoreDaemon daemon =
                 new CoreDaemon(EXEC, dir, event -> {}, new DaemonKeys(new Settings.Tls(dir, dir, dir), dir));
-        daemon.start(CoreDaemon.arguments(backing, false), call);
+        daemon.start(CoreDaemon.arguments(backing, false), Map.of(), call);
         Path socket = dir.resolve("nbd");
         daemon.exportUnix(socket, call);
         try (KernelSocket client = KernelSocket.unix(socket)) {

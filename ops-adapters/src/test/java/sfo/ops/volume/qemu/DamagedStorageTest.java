@@ -19,7 +19,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.fs.FileSystemCheck;
 import sfo.ops.volume.fs.LoopDevices;
-import sfo.ops.volume.qemu.daemon.FuseExport;
+import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
@@ -168,8 +168,8 @@ class DamagedStorageTest extends Sandbox {
 
     @Test
     void qemuWithoutTheFuseExportIsReported() {
-        assertThat(new FuseExport(EXEC).lack()).isEmpty();
+        assertThat(new FrontEndNeeds(EXEC, false).fuseLack(true)).isEmpty();
         Exec withoutFuse = new Exec(argv -> List.of("sh", "-c", "qemu-storage-daemon --help | grep -iv fuse"));
-        assertThat(new FuseExport(withoutFuse).lack()).isPresent();
+        assertThat(new FrontEndNeeds(withoutFuse, false).fuseLack(true)).isPresent();
     }
 }

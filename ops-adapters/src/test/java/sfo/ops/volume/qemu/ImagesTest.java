@@ -8,6 +8,7 @@ import static sfo.ops.Samples.claim;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.RecordWriter;
 import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.snapshot.Snapshots;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
@@ -131,7 +133,7 @@ class ImagesTest extends Sandbox {
         Backing image = new Backing(small.resolve("image"), volume);
         image.make();
         VolumeParts side = pair.a.side();
-        side.core.holdInstant(pair.a.mirror.backing(GROUP, volume), image, call());
+        side.core.holdInstant(volume.bytes(), CoreDaemon.rawImage(image), Optional.empty(), call());
         String[] read = {"qemu-io", "-rf", "raw", "-c", "read 0 4k", "nbd+unix:///instant?socket=" + side.front.socket()
         };
         EXEC.need(call(), read);
@@ -146,7 +148,8 @@ class ImagesTest extends Sandbox {
         VolumeParts side = pair.a.side();
         Path begun = Files.createFile(image("nightly-1" + SplitBrainCopy.UNFINISHED));
         new Backing(begun, volume).make();
-        side.core.holdInstant(pair.a.mirror.backing(GROUP, volume), new Backing(begun, volume), call());
+        side.core.holdInstant(
+                volume.bytes(), CoreDaemon.rawImage(new Backing(begun, volume)), Optional.empty(), call());
         pair.a.restartAgent();
         assertThat(snapshots().names(call())).isEmpty();
         snapshots().endTaking("weekly-1"::equals, call());

@@ -14,19 +14,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.config.load.Settings;
+import sfo.ops.Samples;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
 import sfo.ops.volume.nbd.GenericNetlink;
 import sfo.ops.volume.nbd.KernelSocket;
 import sfo.ops.volume.nbd.NbdDevices;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 
 /** Simulates the NBD devices of kernel 6.1. {@code MirrorFrontEndsIT} uses real ones. */
@@ -133,7 +137,8 @@ class NbdDevicesTest {
         CoreDaemon daemon = new CoreDaemon(
                 new Exec(), folder, event -> {}, new DaemonKeys(new Settings.Tls(folder, folder, folder), folder));
         try {
-            daemon.start(CoreDaemon.arguments(backing, false, true, 1 << 20, false), call);
+            Volume volume = Samples.volume("tank", 1 << 20, Volume.FileSystem.EXT4);
+            daemon.start(CoreDaemon.arguments(new Backing(backing, volume), false), Map.of(), call);
             daemon.exportUnix(socket, call);
             try (KernelSocket client = KernelSocket.unix(socket)) {
                 NbdDevices.Export export = NbdDevices.hello(client, CoreDaemon.NODE);

@@ -91,22 +91,8 @@ public record OlderCopy(
         Files.createFile(saving(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         exec.need(call, "qemu-img", "create", "-q", "-f", "qcow2", saving().toString(), Long.toString(backing.bytes()));
         Map<String, Object> node = Map.of("driver", "file", "filename", saving().toString());
-        core.execute(call, "blockdev-add", Map.of("driver", "qcow2", "node-name", IMAGE, "file", node));
-        core.execute(
-                call,
-                "blockdev-add",
-                Map.of(
-                        "driver",
-                        "copy-before-write",
-                        "node-name",
-                        FILTER,
-                        "file",
-                        CoreDaemon.BACKING,
-                        "target",
-                        IMAGE,
-                        "discard",
-                        "unmap"));
-        core.layOver(FILTER, call);
+        core.addNode("qcow2", IMAGE, Map.of("file", node), call);
+        core.addFilter(FILTER, IMAGE, Map.of(), call);
     }
 
     /** Whether the copy must go, to leave room for the agent's journal and the replicas. */
@@ -132,17 +118,12 @@ public record OlderCopy(
 
     private void close(Call call) throws HostException {
         if (core.running()) {
-            if (core.isOver(FILTER, call)) {
-                core.layOver(CoreDaemon.BACKING, call);
-            }
-            core.drop(FILTER, call);
-            core.drop(IMAGE, call);
+            core.dropFilter(FILTER, IMAGE, call);
         }
     }
 
     /** Writes the saved blocks back. After a crash, calling this again finishes the work. */
     void restore(Call call) throws HostException {
-
         if (!exists(call)) {
             return;
         }
@@ -161,18 +142,8 @@ public record OlderCopy(
         ProgressWatch restore = call.watch();
         Call patient = Call.of(call.tag(), RESTORE_LIMIT).whileProgressing();
         String image = restoring().toString();
-        exec.need(
-                patient,
-                "qemu-img",
-                "rebase",
-                "-u",
-                "-f",
-                "qcow2",
-                "-F",
-                "raw",
-                "-b",
-                backing.path().toAbsolutePath().toString(),
-                image);
+        String base = backing.path().toAbsolutePath().toString();
+        exec.need(patient, "qemu-img", "rebase", "-u", "-f", "qcow2", "-F", "raw", "-b", base, image);
         protection.write(
                 backing, patient, () -> exec.need(patient, "qemu-img", "commit", "-q", "-d", "-f", "qcow2", image));
         MirrorRecord record = file.need();

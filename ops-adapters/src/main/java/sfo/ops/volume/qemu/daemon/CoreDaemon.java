@@ -42,7 +42,7 @@ public final class CoreDaemon extends StorageDaemon {
      */
     private static final List<String> LINKS = List.of("link-0", "link-1");
 
-    public static final String BACKING = "backing";
+    private static final String BACKING = "backing";
     /** The name of the source node for one round of a resync, and of that node's bitmap. */
     public static final String ROUND = "round";
 
@@ -52,10 +52,6 @@ public final class CoreDaemon extends StorageDaemon {
 
     private static final String IMAGE = "image";
     private static final String FILTER = "copy-before-write";
-    /**
-     * The ID of the replica's export. Older agents exported under different IDs, so their exports do not match and are
-     * reopened.
-     */
     private static final String TO_PRIMARY = "to-named-primary";
 
     /** The ID of a replica's export up to 0.4.0, which admits every certificate of the CA. */
@@ -83,51 +79,44 @@ public final class CoreDaemon extends StorageDaemon {
         this.keys = keys;
     }
 
-    /** The command line of a daemon for this backing. */
-    public static List<String> arguments(Backing backing, boolean reserved) throws HostException {
-
-        return arguments(
-                backing.path(),
-                backing.isDevice(),
-                backing.isWrittenDirectly(),
-                backing.volume().bytes(),
-                reserved);
-    }
-
     /**
+     * The command line of a daemon for this backing. It uses direct I/O if possible: buffered writes need memory, and can
+     * deadlock when memory is full of dirty pages that are waiting for this daemon.
+     *
      * @param reserved whether the backing file must stay fully allocated
-     * @param direct whether to use direct I/O; buffered writes need memory, and can deadlock when memory is full of
-     *     dirty pages that are waiting for this daemon
      */
-    public static List<String> arguments(Path backing, boolean device, boolean direct, long bytes, boolean reserved) {
-        Map<String, Object> file = new LinkedHashMap<>();
-        file.put("driver", device ? "host_device" : "file");
-        file.put("node-name", BACKING);
-        file.put("filename", backing.toString());
-        file.put("discard", reserved ? "ignore" : "unmap");
+    public static List<String> arguments(Backing backing, boolean reserved) throws HostException {
+        boolean direct = backing.isWrittenDirectly();
         // Unless the file is reserved, writing zeros frees space on both the primary and the replica. Discards cannot
         // do that, because the mirror of QEMU 7.2 drops them.
-        file.put("detect-zeroes", reserved ? "on" : "unmap");
-        file.put("cache", Map.of("direct", direct));
-        file.put("aio", direct ? "native" : "threads");
-        return List.of(
-                "--trace",
-                FailedRequests.TRACE,
-                "--blockdev",
-                Json.text(file),
-                "--blockdev",
-                Json.text(volume(BACKING, bytes)));
+        String file = Json.text(Map.of(
+                "driver", backing.isDevice() ? "host_device" : "file",
+                "node-name", BACKING,
+                "filename", backing.path().toString(),
+                "discard", reserved ? "ignore" : "unmap",
+                "detect-zeroes", reserved ? "on" : "unmap",
+                "cache", Map.of("direct", direct),
+                "aio", direct ? "native" : "threads"));
+        String volume = Json.text(volume(BACKING, backing.volume().bytes()));
+        return List.of("--trace", FailedRequests.TRACE, "--blockdev", file, "--blockdev", volume);
     }
 
+    /** Exposes only the volume's size. A backing may be larger, and its size may differ between members. */
     private static Map<String, Object> volume(String over, long bytes) {
-        Map<String, Object> raw = new LinkedHashMap<>();
-        raw.put("driver", "raw");
-        raw.put("node-name", NODE);
-        raw.put("file", over);
-        raw.put("discard", "unmap");
-        // Expose only the volume's size. A backing may be larger, and its size may differ between members.
-        raw.put("size", inWholeSectors(bytes));
-        return raw;
+        return with(raw(NODE, over), Map.of("size", inWholeSectors(bytes)));
+    }
+
+    private static Map<String, Object> raw(String name, String over) {
+        return Map.of("driver", "raw", "node-name", name, "file", over, "discard", "unmap");
+    }
+
+    public void addNode(String driver, String name, Map<String, ?> options, Call call) throws HostException {
+        execute(call, "blockdev-add", with(options, Map.of("driver", driver, "node-name", name)));
+    }
+
+    private void addExport(String type, String id, String node, Map<String, ?> options, Call call)
+            throws HostException {
+        execute(call, "block-export-add", with(options, Map.of("type", type, "id", id, "node-name", node)));
     }
 
     /** Rounds a size up to whole sectors, as QEMU requires. */
@@ -137,10 +126,8 @@ public final class CoreDaemon extends StorageDaemon {
 
     /** The size of the volume that the running daemon has open. */
     public long bytes(Call call) throws HostException {
-        return nodes(call).stream()
-                .filter(node -> node.path("node-name").asText().equals(NODE))
-                .mapToLong(node -> node.path("image").path("virtual-size").asLong())
-                .findFirst()
+        return Optional.ofNullable(nodes(call).get(NODE))
+                .map(node -> node.at("/image/virtual-size").asLong())
                 .orElseThrow(() -> new HostException("the core daemon has no volume open"));
     }
 
@@ -152,17 +139,10 @@ public final class CoreDaemon extends StorageDaemon {
             throws HostException {
         Map<String, Object> at = Map.of("type", "inet", "data", Map.of("host", address, "port", String.valueOf(port)));
         String admitted = DaemonKeys.admitOnly(this, primary, call);
-        keys.use(
-                this,
-                DaemonKeys.SERVER,
-                call,
-                tls -> serve(
-                        Map.of("addr", at, "tls-creds", tls, "tls-authz", admitted),
-                        TO_PRIMARY,
-                        NODE,
-                        name,
-                        durable,
-                        call));
+        keys.use(this, DaemonKeys.SERVER, call, tls -> {
+            execute(call, "nbd-server-start", Map.of("addr", at, "tls-creds", tls, "tls-authz", admitted));
+            addExport("nbd", TO_PRIMARY, NODE, Map.of("name", name, "writable", true, "writethrough", durable), call);
+        });
     }
 
     /** Closes an export of 0.4.0 to new connections, because QEMU cannot restrict a running server. */
@@ -178,33 +158,13 @@ public final class CoreDaemon extends StorageDaemon {
         Map<String, Object> at = Map.of("type", "unix", "data", Map.of("path", socket.toString()));
         // Export the mirror job's filter node if there is one, so that writes cannot bypass the mirror. The job inserts
         // its filter only below the exports that exist when it starts.
-        String top = nodes(call).stream()
+        String top = nodes(call).values().stream()
                 .filter(node -> node.path("drv").asText().equals("mirror_top"))
                 .map(node -> node.path("node-name").asText())
                 .findFirst()
                 .orElse(NODE);
-        serve(Map.of("addr", at), TO_FRONT, top, NODE, false, call);
-    }
-
-    private void serve(Map<String, Object> server, String id, String node, String name, boolean durable, Call call)
-            throws HostException {
-        execute(call, "nbd-server-start", server);
-        execute(
-                call,
-                "block-export-add",
-                Map.of(
-                        "type",
-                        "nbd",
-                        "id",
-                        id,
-                        "node-name",
-                        node,
-                        "name",
-                        name,
-                        "writable",
-                        true,
-                        "writethrough",
-                        durable));
+        execute(call, "nbd-server-start", Map.of("addr", at));
+        addExport("nbd", TO_FRONT, top, Map.of("name", NODE, "writable", true, "writethrough", false), call);
     }
 
     /** Stops the NBD server, and returns once all its connections are closed. */
@@ -230,17 +190,17 @@ public final class CoreDaemon extends StorageDaemon {
     }
 
     private Optional<String> exported(Call call) throws HostException {
-        return exports(call).stream()
+        return exports(call).keySet().stream()
                 .filter(id -> !id.equals(MARKS) && !id.equals(INSTANT))
                 .findFirst();
     }
 
-    private List<String> exports(Call call) throws HostException {
-        List<String> ids = new ArrayList<>();
-        for (JsonNode export : execute(call, "query-block-exports", Map.of())) {
-            ids.add(export.path("id").asText());
-        }
-        return ids;
+    private Map<String, JsonNode> exports(Call call) throws HostException {
+        return by("id", execute(call, "query-block-exports", Map.of()));
+    }
+
+    private Map<String, JsonNode> nodes(Call call) throws HostException {
+        return by("node-name", execute(call, "query-named-block-nodes", Map.of("flat", true)));
     }
 
     /** Connects to the replica's export. After a link failure, requests wait for {@code wait} seconds and then fail. */
@@ -249,13 +209,10 @@ public final class CoreDaemon extends StorageDaemon {
         // A connection that retries forever must be replaced when its certificate is renewed. A job's target cannot be
         // changed, so put the connection in a separate, replaceable node.
         boolean replaceable = wait == FOREVER_SECONDS;
-        keys.use(
-                this,
-                DaemonKeys.CLIENT,
-                call,
-                tls -> connect(replaceable ? LINKS.get(0) : REMOTE, target, wait, tls, call));
+        String name = replaceable ? LINKS.get(0) : REMOTE;
+        keys.use(this, DaemonKeys.CLIENT, call, tls -> connect(name, target, wait, tls, call));
         if (replaceable) {
-            execute(call, "blockdev-add", remoteOver(LINKS.get(0)));
+            execute(call, "blockdev-add", raw(REMOTE, name));
         }
     }
 
@@ -267,32 +224,24 @@ public final class CoreDaemon extends StorageDaemon {
      */
     public synchronized boolean reconnectRemote(Target target, Call call) throws HostException {
         dropUnusedLinks(call);
-        Map<String, JsonNode> nodes = new LinkedHashMap<>();
-        nodes(call).forEach(node -> nodes.put(node.path("node-name").asText(), node));
+        Map<String, JsonNode> nodes = nodes(call);
         JsonNode volume = nodes.get(NODE);
         if (volume == null || nodes.containsKey(IMAGE)) {
             return false;
         }
-        if (LINKS.stream().noneMatch(nodes::containsKey)) {
-            throw new HostException("the link was set up by an earlier release and cannot be replaced while in use");
-        }
         String next = LINKS.get(nodes.containsKey(LINKS.get(0)) ? 1 : 0);
         // Also reopen the volume's node, with unchanged options, so that client writes are paused during the switch.
         Map<String, Object> unchanged =
-                volume(BACKING, volume.path("image").path("virtual-size").asLong());
+                volume(BACKING, volume.at("/image/virtual-size").asLong());
         keys.use(this, DaemonKeys.CLIENT, call, tls -> {
             connect(next, target, FOREVER_SECONDS, tls, call);
             try {
-                execute(call, "blockdev-reopen", Map.of("options", List.of(unchanged, remoteOver(next))));
+                execute(call, "blockdev-reopen", Map.of("options", List.of(unchanged, raw(REMOTE, next))));
             } finally {
                 dropUnusedLinks(call);
             }
         });
         return true;
-    }
-
-    private static Map<String, Object> remoteOver(String link) {
-        return Map.of("driver", "raw", "node-name", REMOTE, "file", link, "discard", "unmap");
     }
 
     private void dropUnusedLinks(Call call) throws HostException {
@@ -306,17 +255,10 @@ public final class CoreDaemon extends StorageDaemon {
     }
 
     private void connect(String name, Target target, long wait, String tls, Call call) throws HostException {
-        Map<String, Object> node = Map.of(
-                "driver",
-                "nbd",
-                "discard",
-                "unmap",
-                "node-name",
-                name,
-                "server",
-                Map.of("type", "inet", "host", target.host(), "port", String.valueOf(target.port())),
-                "export",
-                target.export(),
+        Map<String, Object> server =
+                Map.of("type", "inet", "host", target.host(), "port", String.valueOf(target.port()));
+        Map<String, Object> where = Map.of("server", server, "export", target.export(), "discard", "unmap");
+        Map<String, Object> how = Map.of(
                 "open-timeout",
                 Timings.PRIMARY_TIMEOUT.toSeconds(),
                 "reconnect-delay",
@@ -326,9 +268,8 @@ public final class CoreDaemon extends StorageDaemon {
                 "tls-hostname",
                 Settings.Tls.MEMBER);
         try {
-            execute(call, "blockdev-add", node);
+            addNode("nbd", name, with(where, how), call);
         } catch (Qmp.Refused e) {
-
             throw new HostException(
                     "cannot connect to " + Endpoints.of(target.host(), target.port()) + ", export " + target.export()
                             + ": " + e.getMessage(),
@@ -345,10 +286,8 @@ public final class CoreDaemon extends StorageDaemon {
     }
 
     public void drop(String name, Call call) throws HostException {
-        for (JsonNode node : nodes(call)) {
-            if (node.path("node-name").asText().equals(name)) {
-                execute(call, "blockdev-del", Map.of("node-name", name));
-            }
+        if (nodes(call).containsKey(name)) {
+            execute(call, "blockdev-del", Map.of("node-name", name));
         }
     }
 
@@ -362,16 +301,22 @@ public final class CoreDaemon extends StorageDaemon {
 
     /** Adds a dirty bitmap that tracks all further writes. */
     public void addBitmap(String name, Call call) throws HostException {
-        execute(
-                call,
-                "block-dirty-bitmap-add",
-                Map.of("node", NODE, "name", name, "granularity", granularity(bytes(call))));
+        addBitmap(NODE, name, granularity(bytes(call)), call);
+    }
+
+    private void addBitmap(String node, String name, long granularity, Call call) throws HostException {
+        execute(call, "block-dirty-bitmap-add", Map.of("node", node, "name", name, "granularity", granularity));
+    }
+
+    /** The arguments that add the marks of another bitmap to {@code node}'s bitmap {@code name}. */
+    private static Map<String, Object> merge(String node, String name, String fromNode, String from) {
+        return Map.of("node", node, "target", name, "bitmaps", List.of(Map.of("node", fromNode, "name", from)));
     }
 
     /** Adds a bitmap that starts as a copy of {@code from}. */
     public void copyBitmap(String from, String name, Call call) throws HostException {
         addBitmap(name, call);
-        execute(call, "block-dirty-bitmap-merge", Map.of("node", NODE, "target", name, "bitmaps", List.of(from)));
+        execute(call, "block-dirty-bitmap-merge", merge(NODE, name, NODE, from));
     }
 
     /**
@@ -382,24 +327,12 @@ public final class CoreDaemon extends StorageDaemon {
      */
     public void beginRound(String bitmap, Call call) throws HostException {
         drop(ROUND, call);
-        execute(
-                call,
-                "blockdev-add",
-                Map.of("driver", "raw", "node-name", ROUND, "file", NODE, "read-only", true, "force-share", true));
-        execute(
-                call,
-                "block-dirty-bitmap-add",
-                Map.of("node", ROUND, "name", ROUND, "granularity", granularity(bytes(call))));
-        Map<String, Object> from = Map.of("node", NODE, "name", bitmap);
-        Map<String, Object> merge = Map.of("node", ROUND, "target", ROUND, "bitmaps", List.of(from));
-        execute(
-                call,
-                "transaction",
-                Map.of(
-                        "actions",
-                        List.of(
-                                Map.of("type", "block-dirty-bitmap-merge", "data", merge),
-                                Map.of("type", "block-dirty-bitmap-clear", "data", from))));
+        addNode("raw", ROUND, Map.of("file", NODE, "read-only", true, "force-share", true), call);
+        addBitmap(ROUND, ROUND, granularity(bytes(call)), call);
+        List<Map<String, Object>> actions = List.of(
+                Map.of("type", "block-dirty-bitmap-merge", "data", merge(ROUND, ROUND, NODE, bitmap)),
+                Map.of("type", "block-dirty-bitmap-clear", "data", Map.of("node", NODE, "name", bitmap)));
+        execute(call, "transaction", Map.of("actions", actions));
     }
 
     /**
@@ -413,15 +346,9 @@ public final class CoreDaemon extends StorageDaemon {
             throws HostException {
         dropExported(MARKS, call); // A killed agent may have left the export and its node.
         try {
-            execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
-            execute(
-                    call,
-                    "block-dirty-bitmap-add",
-                    Map.of("node", MARKS, "name", MARKS, "granularity", granularity(all)));
-            execute(
-                    call,
-                    "block-export-add",
-                    Map.of("type", "nbd", "id", MARKS, "node-name", MARKS, "name", MARKS, "writable", true));
+            addNode("null-co", MARKS, Map.of("size", all), call);
+            addBitmap(MARKS, MARKS, granularity(all), call);
+            addExport("nbd", MARKS, MARKS, Map.of("name", MARKS, "writable", true), call);
             StringBuilder writes = new StringBuilder();
             ranges.forEach(range -> writes.append("write -q -z " + range.at() + " " + range.bytes() + "\n"));
             exec.need(
@@ -433,10 +360,7 @@ public final class CoreDaemon extends StorageDaemon {
             if (marked < meant) {
                 throw new HostException("qemu-io marked " + marked + " bytes; expected " + meant);
             }
-            execute(
-                    call,
-                    "block-dirty-bitmap-merge",
-                    Map.of("node", NODE, "target", bitmap, "bitmaps", List.of(Map.of("node", MARKS, "name", MARKS))));
+            execute(call, "block-dirty-bitmap-merge", merge(NODE, bitmap, MARKS, MARKS));
         } finally {
             dropExported(MARKS, call);
         }
@@ -449,32 +373,20 @@ public final class CoreDaemon extends StorageDaemon {
     public List<Range> marked(String bitmap, long all, Path socket, Exec exec, Call call) throws HostException {
         dropExported(MARKS, call);
         try {
-            execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
+            addNode("null-co", MARKS, Map.of("size", all), call);
             execute(
                     call,
                     "block-dirty-bitmap-add",
                     Map.of("node", MARKS, "name", MARKS, "granularity", Mirror.PIECE, "disabled", true));
-            execute(
-                    call,
-                    "block-dirty-bitmap-merge",
-                    Map.of("node", MARKS, "target", MARKS, "bitmaps", List.of(Map.of("node", NODE, "name", bitmap))));
-            execute(
-                    call,
-                    "block-export-add",
-                    Map.of("type", "nbd", "id", MARKS, "node-name", MARKS, "name", MARKS, "bitmaps", List.of(MARKS)));
+            execute(call, "block-dirty-bitmap-merge", merge(MARKS, MARKS, NODE, bitmap));
+            addExport("nbd", MARKS, MARKS, Map.of("name", MARKS, "bitmaps", List.of(MARKS)), call);
             String image = "driver=nbd,server.type=unix,server.path=" + StorageDaemon.escaped(socket) + ",export="
                     + MARKS + ",x-dirty-bitmap=qemu:dirty-bitmap:" + MARKS;
             List<Range> ranges = new ArrayList<>();
             for (long at = 0; at < all; at += LISTED_AT_ONCE) {
-                String map = exec.need(
-                        call,
-                        "qemu-img",
-                        "map",
-                        "--output=json",
-                        "--start-offset=" + at,
-                        "--max-length=" + LISTED_AT_ONCE,
-                        "--image-opts",
-                        image);
+                String start = "--start-offset=" + at;
+                String length = "--max-length=" + LISTED_AT_ONCE;
+                String map = exec.need(call, "qemu-img", "map", "--output=json", start, length, "--image-opts", image);
                 for (JsonNode part : Json.read(map, JsonNode.class)) {
                     if (!part.path("data").asBoolean()) {
                         ranges.add(new Range(
@@ -490,10 +402,10 @@ public final class CoreDaemon extends StorageDaemon {
 
     /** Removes the export and the node with this name. */
     private void dropExported(String name, Call call) throws HostException {
-        if (exports(call).contains(name)) {
+        if (exports(call).containsKey(name)) {
             execute(call, "block-export-del", Map.of("id", name, "mode", "hard"));
         }
-        POLL.until(call, "closing the export of " + name, () -> !exports(call).contains(name));
+        POLL.until(call, "closing the export of " + name, () -> !exports(call).containsKey(name));
         drop(name, call);
     }
 
@@ -501,55 +413,32 @@ public final class CoreDaemon extends StorageDaemon {
      * Exports a point-in-time view of the volume, saving each block to {@code image} before it is overwritten. If
      * saving fails or takes seconds, the view breaks and the client's write continues. A backup job is not used,
      * because it would fail the client's write.
-     */
-    public void holdInstant(Backing backing, Backing image, Call call) throws HostException {
-        holdInstant(backing, rawImage(image), Map.of("type", "nbd"), call);
-    }
-
-    /**
-     * Like {@link #holdInstant}, but exports the view as a read-only file. A replica cannot use its NBD server for
-     * this, because any TCP connection to it would be mistaken for the primary's.
      *
      * @param image a {@link #rawImage} or {@link #qcow2Image}
+     * @param file where to export the view as a read-only file; empty to export it over NBD. A replica cannot use its NBD
+     *     server for this, because any TCP connection to it would be mistaken for the primary's
      */
-    public void holdInstantAt(Path file, Backing backing, Map<String, Object> image, Call call) throws HostException {
-        holdInstant(backing, image, Map.of("type", "fuse", "mountpoint", file.toString()), call);
+    public synchronized void holdInstant(long bytes, Map<String, Object> image, Optional<Path> file, Call call)
+            throws HostException {
+        execute(call, "blockdev-add", with(image, Map.of("node-name", IMAGE)));
+        addFilter(FILTER, IMAGE, Map.of("on-cbw-error", "break-snapshot", "cbw-timeout", 3), call);
+        Map<String, Object> view = Map.of("driver", "snapshot-access", "file", FILTER);
+        addNode("raw", INSTANT, Map.of("read-only", true, "file", view, "size", bytes), call);
+        Map<String, String> where =
+                file.isPresent() ? Map.of("mountpoint", file.get().toString()) : Map.of();
+        addExport(file.isPresent() ? "fuse" : "nbd", INSTANT, INSTANT, where, call);
     }
 
     public static Map<String, Object> rawImage(Backing image) throws HostException {
-        Map<String, Object> file = new LinkedHashMap<>(Map.of("driver", "file", "node-name", IMAGE, "locking", "off"));
-        file.putAll(Map.of("filename", image.path().toString(), "cache", Map.of("direct", image.isWrittenDirectly())));
-        file.putAll(Map.of("discard", "unmap", "detect-zeroes", "unmap"));
-        return file;
+        return with(
+                Map.of("driver", "file", "filename", image.path().toString(), "locking", "off", "discard", "unmap"),
+                Map.of("detect-zeroes", "unmap", "cache", Map.of("direct", image.isWrittenDirectly())));
     }
 
     public static Map<String, Object> qcow2Image(Backing image) throws HostException {
-        Map<String, Object> file = rawImage(image);
-        file.remove("node-name");
         // Skip flushes, because the image is discarded when the daemon exits.
-        file.put("cache", Map.of("direct", image.isWrittenDirectly(), "no-flush", true));
-        return Map.of("driver", "qcow2", "node-name", IMAGE, "file", file);
-    }
-
-    private synchronized void holdInstant(
-            Backing backing, Map<String, Object> image, Map<String, Object> how, Call call) throws HostException {
-        execute(call, "blockdev-add", image);
-        Map<String, Object> filter =
-                new LinkedHashMap<>(Map.of("driver", FILTER, "node-name", FILTER, "discard", "unmap"));
-        filter.putAll(Map.of("file", BACKING, "target", IMAGE, "on-cbw-error", "break-snapshot", "cbw-timeout", 3));
-        execute(call, "blockdev-add", filter);
-        layOver(FILTER, call);
-        Map<String, Object> then =
-                new LinkedHashMap<>(Map.of("driver", "raw", "node-name", INSTANT, "read-only", true));
-        then.putAll(Map.of(
-                "file",
-                Map.of("driver", "snapshot-access", "file", FILTER),
-                "size",
-                backing.volume().bytes()));
-        execute(call, "blockdev-add", then);
-        Map<String, Object> export = new LinkedHashMap<>(how);
-        export.putAll(Map.of("id", INSTANT, "node-name", INSTANT));
-        execute(call, "block-export-add", export);
+        Map<String, Object> cache = Map.of("direct", image.isWrittenDirectly(), "no-flush", true);
+        return Map.of("driver", "qcow2", "file", with(rawImage(image), Map.of("cache", cache)));
     }
 
     /**
@@ -558,33 +447,38 @@ public final class CoreDaemon extends StorageDaemon {
      * @param type {@code nbd} for a snapshot image, or {@code fuse} for a mounted copy
      */
     public synchronized boolean exportsInstant(String type, Call call) throws HostException {
-        return execute(call, "query-block-exports", Map.of())
-                .valueStream()
-                .anyMatch(export -> export.path("id").asText().equals(INSTANT)
-                        && export.path("type").asText().equals(type));
+        JsonNode export = exports(call).get(INSTANT);
+        return export != null && export.path("type").asText().equals(type);
     }
 
     /** Reverts {@link #holdInstant}, even if it was interrupted. */
     public synchronized void dropInstant(Call call) throws HostException {
         dropExported(INSTANT, call);
-        if (isOver(FILTER, call)) {
+        dropFilter(FILTER, IMAGE, call);
+    }
+
+    /** Passes the volume's writes through a filter that first saves each block to the node {@code image}. */
+    public void addFilter(String name, String image, Map<String, ?> options, Call call) throws HostException {
+        addNode(FILTER, name, with(options, Map.of("file", BACKING, "target", image, "discard", "unmap")), call);
+        layOver(name, call);
+    }
+
+    /** Reverts {@link #addFilter}, even if it was interrupted, and closes the image. */
+    public void dropFilter(String name, String image, Call call) throws HostException {
+        if (isOver(name, call)) {
             layOver(BACKING, call);
         }
-        drop(FILTER, call);
-        drop(IMAGE, call);
+        drop(name, call);
+        drop(image, call);
     }
 
     /** Whether the volume's writes pass through this copy-before-write filter. */
     public boolean isOver(String filter, Call call) throws HostException {
-        JsonNode graph = execute(call, "query-named-block-nodes", Map.of("flat", true));
-        boolean exists = false;
-        boolean used = false;
-        for (JsonNode node : graph) {
-            exists |= node.path("node-name").asText().equals(filter);
-            used |= node.path("node-name").asText().equals(NODE)
-                    && node.path("file").asText().contains(FILTER);
-        }
-        return exists && used;
+        Map<String, JsonNode> nodes = nodes(call);
+        JsonNode volume = nodes.get(NODE);
+        return nodes.containsKey(filter)
+                && volume != null
+                && volume.path("file").asText().contains(FILTER);
     }
 
     /**
@@ -603,19 +497,15 @@ public final class CoreDaemon extends StorageDaemon {
             drop(REFUSAL, call);
         }
         Map<String, Object> rule = Map.of("event", "none", "iotype", "block-status", "once", true);
-        execute(
-                call,
-                "blockdev-add",
-                Map.of("driver", "blkdebug", "node-name", REFUSAL, "image", BACKING, "inject-error", List.of(rule)));
+        addNode("blkdebug", REFUSAL, Map.of("image", BACKING, "inject-error", List.of(rule)), call);
         layOver(REFUSAL, call);
         LockSupport.parkNanos(RETRY.toNanos());
         layOver(BACKING, call);
         drop(REFUSAL, call);
     }
 
-    public void layOver(String node, Call call) throws HostException {
-        Map<String, Object> volume = volume(node, bytes(call));
-        execute(call, "blockdev-reopen", Map.of("options", List.of(volume)));
+    private void layOver(String node, Call call) throws HostException {
+        execute(call, "blockdev-reopen", Map.of("options", List.of(volume(node, bytes(call)))));
     }
 
     public void dropBitmap(String name, Call call) throws HostException {
@@ -629,24 +519,13 @@ public final class CoreDaemon extends StorageDaemon {
 
     private Map<String, Long> bitmaps(String of, Call call) throws HostException {
         Map<String, Long> found = new LinkedHashMap<>();
-        for (JsonNode node : nodes(call)) {
-            if (node.path("node-name").asText().equals(of)) {
-                for (JsonNode bitmap : node.path("dirty-bitmaps")) {
-                    if (bitmap.has("name")) {
-                        found.put(
-                                bitmap.path("name").asText(),
-                                bitmap.path("count").asLong());
-                    }
-                }
-            }
+        JsonNode node = nodes(call).get(of);
+        if (node != null) {
+            by("name", node.path("dirty-bitmaps"))
+                    .forEach((name, bitmap) ->
+                            found.put(name, bitmap.path("count").asLong()));
         }
         return found;
-    }
-
-    private List<JsonNode> nodes(Call call) throws HostException {
-        List<JsonNode> nodes = new ArrayList<>();
-        execute(call, "query-named-block-nodes", Map.of("flat", true)).forEach(nodes::add);
-        return nodes;
     }
 
     /** Whether the daemon has loaded the current certificates for this end of a link. */

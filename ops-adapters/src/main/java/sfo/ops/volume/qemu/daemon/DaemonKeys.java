@@ -12,6 +12,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -61,7 +62,8 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
      */
     public void use(StorageDaemon daemon, String endpoint, Call call, Use use) throws HostException {
         byte[] certificates = current();
-        use.with(readBy(daemon, endpoint, call));
+        readBy(daemon, endpoint, call);
+        use.with(OBJECT);
         recordHeld(endpoint, certificates);
     }
 
@@ -75,9 +77,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
         List<Map<String, String>> rules = Stream.of("CN=%s", "CN=%s,*", "*,CN=%s", "*,CN=%s,*")
                 .map(subject -> Map.of("match", subject.replace("%s", appliance), "format", "glob", "policy", "allow"))
                 .toList();
-        delete(daemon, ADMITTED, call);
-        daemon.execute(
-                call, "object-add", Map.of("qom-type", "authz-list", "id", ADMITTED, "policy", "deny", "rules", rules));
+        add(daemon, "authz-list", ADMITTED, Map.of("policy", "deny", "rules", rules), call);
         return ADMITTED;
     }
 
@@ -93,12 +93,15 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
         daemon.execute(call, "qom-set", Map.of("path", "/objects/" + OBJECT, "property", "priority", "value", "NONE"));
     }
 
-    private static void delete(StorageDaemon daemon, String object, Call call) throws HostException {
+    /** Replaces any object with the same ID. */
+    private static void add(StorageDaemon daemon, String type, String id, Map<String, ?> options, Call call)
+            throws HostException {
         try {
-            daemon.execute(call, "object-del", Map.of("id", object));
+            daemon.execute(call, "object-del", Map.of("id", id));
         } catch (Qmp.Refused firstTime) {
             // The daemon does not have the object yet.
         }
+        daemon.execute(call, "object-add", StorageDaemon.with(options, Map.of("qom-type", type, "id", id)));
     }
 
     /** Whether the daemon's server or connection has the certificates that are in the files now. */
@@ -143,36 +146,17 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
      * Makes the daemon reload the keys, which may have been replaced.
      *
      * @param endpoint {@code server} or {@code client}
-     * @return the ID by which QMP commands refer to the keys
      * @throws HostException naming the file that is unusable, for example because it has expired
      */
-    private String readBy(StorageDaemon daemon, String endpoint, Call call) throws HostException {
-        Map<String, Path> links = Map.of(
-                "ca-cert.pem",
-                files.authority(),
-                endpoint + "-cert.pem",
-                files.certificate(),
-                endpoint + "-key.pem",
-                files.key());
+    private void readBy(StorageDaemon daemon, String endpoint, Call call) throws HostException {
+        Map<String, Path> links = new HashMap<>(Map.of("ca-cert.pem", files.authority()));
+        links.put(endpoint + "-cert.pem", files.certificate());
+        links.put(endpoint + "-key.pem", files.key());
         link(links, needsDhParameters(daemon.execute(call, "query-version", Map.of())));
-        delete(daemon, OBJECT, call);
         try {
-            daemon.execute(
-                    call,
-                    "object-add",
-                    Map.of(
-                            "qom-type",
-                            "tls-creds-x509",
-                            "id",
-                            OBJECT,
-                            "dir",
-                            folder.toString(),
-                            "endpoint",
-                            endpoint,
-                            "verify-peer",
-                            true,
-                            "priority",
-                            PRIORITY));
+            Map<String, Object> keys =
+                    Map.of("dir", folder.toString(), "endpoint", endpoint, "verify-peer", true, "priority", PRIORITY);
+            add(daemon, "tls-creds-x509", OBJECT, keys, call);
         } catch (Qmp.Refused e) {
             String why = String.valueOf(e.getMessage());
             for (Map.Entry<String, Path> link : links.entrySet()) {
@@ -186,7 +170,6 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
                             + "; to create a matching set, run: sfo agent keys --out FOLDER APPLIANCE…",
                     e);
         }
-        return OBJECT;
     }
 
     /**

@@ -8,7 +8,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
@@ -29,9 +28,7 @@ public final class ErrorHold {
     private final Path held;
     private final Path passed;
 
-    /** Whether errors are to be held; empty until this run of the agent has set it. */
-    private Optional<Boolean> wanted = Optional.empty();
-
+    private boolean wanted;
     private OptionalLong heldSince = OptionalLong.empty();
 
     public ErrorHold(Path directory) {
@@ -43,27 +40,19 @@ public final class ErrorHold {
     /** The environment of a core daemon that serves the first {@code bytes} of the disk under this export name. */
     public Map<String, String> environment(String export, Path disk, long bytes) throws HostException {
         return Map.of(
-                "LD_PRELOAD",
-                Bundled.HOLD_ERRORS.path(),
-                "SFO_ERRORS_ARMED",
-                armed.toString(),
-                "SFO_ERRORS_HELD",
-                held.toString(),
-                "SFO_ERRORS_PASSED",
-                passed.toString(),
-                "SFO_ERRORS_SECONDS",
-                String.valueOf(LIMIT.toSeconds()),
-                "SFO_EXPORT",
-                export,
-                "SFO_DISK",
-                disk.toString(),
-                "SFO_BYTES",
-                String.valueOf(bytes));
+                "LD_PRELOAD", Bundled.HOLD_ERRORS.path(),
+                "SFO_ERRORS_ARMED", armed.toString(),
+                "SFO_ERRORS_HELD", held.toString(),
+                "SFO_ERRORS_PASSED", passed.toString(),
+                "SFO_ERRORS_SECONDS", String.valueOf(LIMIT.toSeconds()),
+                "SFO_EXPORT", export,
+                "SFO_DISK", disk.toString(),
+                "SFO_BYTES", String.valueOf(bytes));
     }
 
     /** Sets whether to hold errors. Pass true if a disk error would cause an automatic handover of the group. */
     public synchronized void want(boolean hold) throws HostException {
-        wanted = Optional.of(hold);
+        wanted = hold;
         if (!hold) {
             disarm();
         }
@@ -78,7 +67,7 @@ public final class ErrorHold {
     public synchronized void update(boolean replicated, long now) throws HostException {
         if (!replicated) {
             disarm();
-        } else if (wanted.orElse(false) && states().stream().noneMatch(Files::exists)) {
+        } else if (wanted && states().stream().noneMatch(Files::exists)) {
             Io.TERSE.run("cannot create " + armed, () -> Files.createFile(armed));
         }
         heldSince = isHolding() ? OptionalLong.of(heldSince.orElse(now)) : OptionalLong.empty();

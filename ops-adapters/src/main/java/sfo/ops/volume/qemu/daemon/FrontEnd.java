@@ -16,7 +16,6 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.nbd.NbdDevices;
-import sfo.protocol.json.Json;
 import sfo.protocol.model.Volume;
 
 /**
@@ -113,7 +112,11 @@ public final class FrontEnd {
                 Files.createFile(file());
             }
         });
-        daemon.start(arguments(), call);
+        Map<String, Object> server = Map.of("type", "unix", "path", socket().toString());
+        long wait = CoreDaemon.FOREVER_SECONDS;
+        Map<String, Object> client =
+                Map.of("driver", "nbd", "server", server, "export", CoreDaemon.NODE, "reconnect-delay", wait);
+        daemon.startFuse(refusingHoles(client), file(), call);
     }
 
     /**
@@ -137,24 +140,6 @@ public final class FrontEnd {
             forget(call);
             return false;
         }
-    }
-
-    private List<String> arguments() {
-        Map<String, Object> client = Map.of(
-                "driver",
-                "nbd",
-                "server",
-                Map.of("type", "unix", "path", socket().toString()),
-                "export",
-                CoreDaemon.NODE,
-                "reconnect-delay",
-                CoreDaemon.FOREVER_SECONDS);
-        return List.of(
-                "--blockdev",
-                Json.text(refusingHoles(client)),
-                "--export",
-                "type=fuse,id=file,node-name=volume,writable=on,growable=off,mountpoint="
-                        + StorageDaemon.escaped(file()));
     }
 
     /**

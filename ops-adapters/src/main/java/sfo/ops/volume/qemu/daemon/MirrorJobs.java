@@ -1,5 +1,8 @@
 package sfo.ops.volume.qemu.daemon;
 
+import static sfo.ops.volume.qemu.daemon.StorageDaemon.by;
+import static sfo.ops.volume.qemu.daemon.StorageDaemon.with;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.Map;
@@ -30,28 +33,19 @@ public final class MirrorJobs {
 
     /** Starts the mirror job, with a full copy if {@code everything} is set. */
     public void startMirror(boolean everything, Volume.Mode mode, Call call) throws HostException {
-        daemon.execute(
-                call,
-                "blockdev-mirror",
-                Map.of(
-                        "job-id",
-                        JOB,
-                        "device",
-                        CoreDaemon.NODE,
-                        "target",
-                        CoreDaemon.REMOTE,
-                        "sync",
-                        everything ? "full" : "none",
-                        "copy-mode",
-                        mode == Volume.Mode.SYNCHRONOUS ? "write-blocking" : "background",
-                        "speed",
-                        everything ? limit : 0,
-                        "on-source-error",
-                        "report",
-                        "on-target-error",
-                        "report",
-                        "auto-dismiss",
-                        false));
+        Map<String, Object> options = Map.of(
+                "sync", everything ? "full" : "none",
+                "copy-mode", mode == Volume.Mode.SYNCHRONOUS ? "write-blocking" : "background",
+                "speed", everything ? limit : 0,
+                "on-source-error", "report");
+        start("blockdev-mirror", JOB, CoreDaemon.NODE, options, call);
+    }
+
+    /** Starts a job that copies from a node to the replica. It stays listed after its end, so that its error can be read. */
+    private void start(String command, String id, String from, Map<String, ?> options, Call call) throws HostException {
+        Map<String, Object> job = Map.of("job-id", id, "device", from, "target", CoreDaemon.REMOTE);
+        Map<String, Object> ending = Map.of("on-target-error", "report", "auto-dismiss", false);
+        daemon.execute(call, command, with(with(job, ending), options));
     }
 
     /**
@@ -99,12 +93,12 @@ public final class MirrorJobs {
     }
 
     private Optional<JsonNode> job(String id, Call call) throws HostException {
-        for (JsonNode job : daemon.execute(call, "query-jobs", Map.of())) {
-            if (job.path("id").asText().equals(id)) {
-                return Optional.of(job);
-            }
-        }
-        return Optional.empty();
+        return Optional.ofNullable(
+                by("id", daemon.execute(call, "query-jobs", Map.of())).get(id));
+    }
+
+    private static boolean is(JsonNode job, String status) {
+        return job.path("status").asText().equals(status);
     }
 
     /**
@@ -123,11 +117,11 @@ public final class MirrorJobs {
     public Optional<String> endJobs(Call call) throws HostException {
         Optional<String> why = Optional.empty();
         for (JsonNode job : daemon.execute(call, "query-jobs", Map.of())) {
-            if (job.path("status").asText().equals("ready") && isIdle(job)) {
+            if (is(job, "ready") && isIdle(job)) {
                 noticeBrokenLink(call);
             }
             Optional<String> error = end(job.path("id").asText(), true, call);
-            if (job.path("status").asText().equals("concluded")) {
+            if (is(job, "concluded")) {
                 why = error;
             }
         }
@@ -136,9 +130,7 @@ public final class MirrorJobs {
 
     /** Whether the mirror job has finished its resync and has a write in flight. */
     public boolean hasPendingWrites(Call call) throws HostException {
-        return job(JOB, call)
-                .filter(job -> job.path("status").asText().equals("ready") && !isIdle(job))
-                .isPresent();
+        return job(JOB, call).filter(job -> is(job, "ready") && !isIdle(job)).isPresent();
     }
 
     /** Whether no client write is in flight. */
@@ -164,7 +156,7 @@ public final class MirrorJobs {
             if (job == null) {
                 return Optional.empty();
             }
-            if (job.path("status").asText().equals("concluded")) {
+            if (is(job, "concluded")) {
                 dismiss(id, call);
                 return Optional.ofNullable(job.path("error").asText(null));
             }
@@ -182,10 +174,9 @@ public final class MirrorJobs {
         try {
             daemon.execute(call, "block-job-cancel", Map.of("device", id, "force", force));
         } catch (Qmp.Refused endingAnyway) {
-            Optional<String> status = job(id, call).map(j -> j.path("status").asText());
-            if (status.isPresent()
-                    && !status.get().equals("concluded")
-                    && !status.get().equals("aborting")) {
+            if (job(id, call)
+                    .filter(job -> !is(job, "concluded") && !is(job, "aborting"))
+                    .isPresent()) {
                 throw endingAnyway;
             }
         }
@@ -212,30 +203,13 @@ public final class MirrorJobs {
             throws HostException {
         String id = "copy";
         long begun = System.nanoTime();
-        daemon.execute(
-                call,
-                "blockdev-backup",
-                Map.of(
-                        "job-id",
-                        id,
-                        "device",
-                        CoreDaemon.ROUND,
-                        "target",
-                        CoreDaemon.REMOTE,
-                        "sync",
-                        "incremental",
-                        "bitmap",
-                        CoreDaemon.ROUND,
-                        "speed",
-                        limited ? limit : 0,
-                        "on-target-error",
-                        "report",
-                        "auto-dismiss",
-                        false));
+        Map<String, Object> options =
+                Map.of("sync", "incremental", "bitmap", CoreDaemon.ROUND, "speed", limited ? limit : 0);
+        start("blockdev-backup", id, CoreDaemon.ROUND, options, call);
         while (true) {
             JsonNode job = job(id, call).orElseThrow(() -> new HostException("the copy to the replica was cancelled"));
             listener.accept(progress(job));
-            if (job.path("status").asText().equals("concluded")) {
+            if (is(job, "concluded")) {
                 dismiss(id, call);
                 if (job.has("error")) {
                     throw new HostException("the copy to the replica failed: "

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -20,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.protocol.json.Json;
 
 /**
@@ -52,22 +52,11 @@ public final class Qmp implements AutoCloseable {
 
     /** @param events receives every event, and an empty (missing) node when the connection has ended */
     static Qmp connect(Path socket, Call call, Consumer<JsonNode> events) throws HostException {
-        SocketChannel channel;
-        try {
-            channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-            try {
-                channel.connect(UnixDomainSocketAddress.of(socket));
-            } catch (IOException e) {
-                channel.close();
-                throw e;
-            }
-        } catch (IOException e) {
-            throw new HostException("the storage daemon at " + socket + " is not responding: " + e.getMessage(), e);
-        }
+        SocketChannel channel = Io.TERSE.get(
+                "the storage daemon at " + socket + " is not responding",
+                () -> SocketChannel.open(UnixDomainSocketAddress.of(socket)));
         Qmp qmp = new Qmp(socket, channel, events);
-        Thread reader = new Thread(qmp::read, "qmp " + socket);
-        reader.setDaemon(true);
-        reader.start();
+        Thread.ofPlatform().daemon().name("qmp " + socket).start(qmp::read);
         try {
             qmp.await(qmp.greeting, call, "the greeting");
             qmp.execute(call, "qmp_capabilities", Map.of());

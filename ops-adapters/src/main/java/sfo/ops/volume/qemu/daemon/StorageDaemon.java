@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -29,6 +30,7 @@ import sfo.ops.exec.PidFile;
 import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.ReplacedCode;
+import sfo.protocol.json.Json;
 
 /**
  * One qemu-storage-daemon process. It runs in its own session, never as a child of the agent. It is found again through
@@ -109,10 +111,6 @@ public sealed class StorageDaemon permits CoreDaemon {
     }
 
     /** Starts the daemon unless it is running, and waits until its monitor answers. */
-    public void start(List<String> arguments, Call call) throws HostException {
-        start(arguments, Map.of(), call);
-    }
-
     public void start(List<String> arguments, Map<String, String> environment, Call call) throws HostException {
         while (!running()) {
             launch(arguments, environment, call);
@@ -133,8 +131,17 @@ public sealed class StorageDaemon permits CoreDaemon {
         }
     }
 
+    /** Starts a daemon that exports one node as a writable FUSE file. */
+    public void startFuse(Map<String, Object> node, Path file, Call call) throws HostException {
+        String export =
+                "type=fuse,id=file,node-name=" + node.get("node-name") + ",writable=on,growable=off,mountpoint=";
+        start(List.of("--blockdev", Json.text(node), "--export", export + escaped(file)), Map.of(), call);
+    }
+
     private void launch(List<String> arguments, Map<String, String> environment, Call call) throws HostException {
-        endUnlisted(call);
+        if (!all().isEmpty()) {
+            end(call); // An agent that died while starting a daemon may have left it without a pid file.
+        }
         Io.TERSE.run("cannot prepare " + folder, () -> {
             Files.createDirectories(folder);
             for (Path left : List.of(pidFile(), monitor(), log())) {
@@ -143,13 +150,9 @@ public sealed class StorageDaemon permits CoreDaemon {
         });
         List<String> argv = new ArrayList<>(List.of(TOOL));
         argv.addAll(arguments);
-        argv.addAll(List.of(
-                "--chardev",
-                "socket,id=monitor,server=on,wait=off,path=" + escaped(monitor()),
-                "--monitor",
-                "chardev=monitor",
-                "--pidfile",
-                pidFile().toString()));
+        argv.addAll(List.of("--chardev", "socket,id=monitor,server=on,wait=off,path=" + escaped(monitor())));
+        argv.addAll(
+                List.of("--monitor", "chardev=monitor", "--pidfile", pidFile().toString()));
         long begun = System.nanoTime();
         startAsIoFlusher(argv, environment);
         while (!Files.exists(monitor()) || !running()) {
@@ -259,6 +262,21 @@ public sealed class StorageDaemon permits CoreDaemon {
         return monitor(call).execute(call, command, arguments);
     }
 
+    static Map<String, Object> with(Map<String, ?> options, Map<String, ?> more) {
+        Map<String, Object> all = new LinkedHashMap<>(options);
+        all.putAll(more);
+        return all;
+    }
+
+    /** The objects of a reply that have this field, by its value and in their order. */
+    static Map<String, JsonNode> by(String field, JsonNode objects) {
+        Map<String, JsonNode> found = new LinkedHashMap<>();
+        objects.valueStream()
+                .filter(it -> it.has(field))
+                .forEach(it -> found.put(it.path(field).asText(), it));
+        return found;
+    }
+
     /** Stops the daemon cleanly, which flushes its writes, or kills it after a timeout. Waits for its exit. */
     public void end(Call call) throws HostException {
         disconnect();
@@ -307,7 +325,7 @@ public sealed class StorageDaemon permits CoreDaemon {
     }
 
     /** Escapes commas for a key=value argument of QEMU. */
-    public static String escaped(Path path) {
+    static String escaped(Path path) {
         return path.toString().replace(",", ",,");
     }
 
@@ -321,13 +339,6 @@ public sealed class StorageDaemon permits CoreDaemon {
 
     private Path log() {
         return folder.resolve(name + ".log");
-    }
-
-    /** Stops a daemon without a pid file, left by an agent that died while starting it. */
-    private void endUnlisted(Call call) throws HostException {
-        if (!all().isEmpty()) {
-            end(call);
-        }
     }
 
     private List<ProcessHandle> all() {

@@ -24,6 +24,7 @@ import sfo.ops.volume.qemu.commands.QemuLink;
 import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
+import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.qemu.facts.BackingGuard;
 import sfo.ops.volume.qemu.facts.Backings;
 import sfo.ops.volume.qemu.facts.QemuDisk;

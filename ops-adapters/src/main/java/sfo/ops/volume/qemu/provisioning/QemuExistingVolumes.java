@@ -15,6 +15,7 @@ import sfo.ops.volume.qemu.commands.BackingProtection;
 import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
+import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;

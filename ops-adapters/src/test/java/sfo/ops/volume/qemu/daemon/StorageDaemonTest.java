@@ -53,7 +53,7 @@ class StorageDaemonTest extends Sandbox {
         });
         CompletableFuture<Void> thawed = frozen.thenAcceptAsync(
                 pid -> attempt("kill", "-CONT", pid), CompletableFuture.delayedExecutor(6, TimeUnit.SECONDS));
-        daemon.start(List.of(), call);
+        daemon.start(List.of(), Map.of(), call);
         thawed.get(20, TimeUnit.SECONDS);
         assertThat(daemon.execute(call, "query-version", Map.of()).has("qemu")).isTrue();
         System.out.println("frozen " + frozen.get() + ", runs " + daemon.pid() + ": " + said);
@@ -66,7 +66,7 @@ class StorageDaemonTest extends Sandbox {
         Call call = call();
         ExecutorService threads = Executors.newCachedThreadPool();
         atEnd(threads::shutdown);
-        daemon.start(List.of(), call);
+        daemon.start(List.of(), Map.of(), call);
         Callable<JsonNode> asks = () -> daemon.execute(call, "query-version", Map.of());
         for (int round = 0; round < 20; round++) {
             daemon.disconnect();
@@ -82,7 +82,7 @@ class StorageDaemonTest extends Sandbox {
         KernelSupport.assume(Native.startsDisks(true), "CAP_SYS_RESOURCE to this process");
         Native.startsDisks(false);
 
-        daemon.start(List.of(), call());
+        daemon.start(List.of(), Map.of(), call());
         assertThat(flags(String.valueOf(daemon.pid().getAsLong())) & 0x80000).isNotZero();
         assertThat(flags("thread-self") & 0x80000).isZero();
     }
