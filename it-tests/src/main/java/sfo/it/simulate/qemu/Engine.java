@@ -2,11 +2,10 @@ package sfo.it.simulate.qemu;
 
 import java.time.Instant;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.engine.Decision;
-import sfo.ops.volume.engine.Executor;
+import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Command;
 import sfo.ops.volume.qemu.rules.CopyFacts;
@@ -17,7 +16,6 @@ import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.qemu.rules.RoleRules;
 import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.Evidence;
-import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
@@ -28,7 +26,7 @@ import sfo.protocol.model.Target;
  * Takes the place of {@code QemuMirror} in one run of an agent. It gathers facts from the model, calls the product's
  * rules, and carries out their decisions.
  */
-final class Engine implements Executor.Host<CopyFacts, Command> {
+final class Engine {
     /** Where the agent dies in the next decision that changes the record. */
     enum Crash {
         NEVER,
@@ -68,8 +66,7 @@ final class Engine implements Executor.Host<CopyFacts, Command> {
         }
     }
 
-    @Override
-    public CopyFacts facts() {
+    CopyFacts facts() {
         MirrorRecord record = machine.record;
         Instant lastAlive = machine.lastAlive.isAfter(record.since()) ? machine.lastAlive : record.since();
         return new CopyFacts(record, pair.now(), machine.boot, lastAlive, machine.daemon != null, connected);
@@ -135,9 +132,7 @@ final class Engine implements Executor.Host<CopyFacts, Command> {
     void shutDown() {
         Daemon daemon = machine.daemon;
         machine.shutDownEqual = runs
-                && pair.setup != Setup.ASYNCHRONOUS
-                && machine.record.role() == Role.PRIMARY
-                && machine.record.sync() == Sync.REPLICATING
+                && RoleRules.mirrorsSynchronously(machine.record)
                 && daemon != null
                 && daemon.job == Job.READY
                 && !daemon.isWriteWaiting();
@@ -152,10 +147,7 @@ final class Engine implements Executor.Host<CopyFacts, Command> {
                 && (resync != null || daemon().job.runs())) {
             return;
         }
-        Optional<String> refusal = ResyncRules.refusal(facts(), request);
-        if (refusal.isPresent()) {
-            throw new Refused(refusal.get());
-        }
+        execute(ResyncRules.admit(facts(), request));
         execute(ResyncRules.begin(facts(), request, bitmaps()));
         examine();
     }
@@ -243,25 +235,20 @@ final class Engine implements Executor.Host<CopyFacts, Command> {
     // --- The executor
 
     private void execute(Decision<Command> correct) throws Refused {
+        Decision<Command> decision = pair.mutation.apply(machine.record, correct);
         try {
-            Executor.run(this, _ -> pair.mutation.apply(machine.record, correct), facts());
+            Records.execute(decision, this::save, command -> run(command, decision.record()));
         } catch (HostException e) {
             throw new Refused(String.valueOf(e.getMessage()));
         }
     }
 
-    @Override
-    public void save(MirrorRecord next) throws Refused {
+    private void save(MirrorRecord next) throws Refused {
         crashAt(Crash.BEFORE_STORING);
         everLinked &= next.session().equals(machine.record.session());
         machine.record = next;
         pair.ledger.onStored(machine);
         crashAt(Crash.AFTER_STORING);
-    }
-
-    @Override
-    public void mark(Marker marker, boolean set) {
-        throw new AssertionError("the built-in mirror has no markers");
     }
 
     private void crashAt(Crash point) throws Refused {
@@ -271,8 +258,7 @@ final class Engine implements Executor.Host<CopyFacts, Command> {
         }
     }
 
-    @Override
-    public void run(Command command, CopyFacts facts, MirrorRecord next) throws Refused {
+    private void run(Command command, MirrorRecord next) throws Refused {
         String name = command.argument();
         switch (command.kind()) {
             case SAVE_SPLIT_BRAIN_COPY -> machine.splitBrainCopies |= machine.disk;

@@ -3,6 +3,7 @@ package sfo.ops.volume.qemu;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,45 +25,29 @@ import sfo.protocol.model.Volume;
  * Loads renewed certificates into the daemons of volumes with the policy BLOCK. Those daemons reconnect by themselves,
  * with the certificates that they last loaded. Other volumes need nothing: their agents create each link again.
  */
-final class KeyRenewal {
+record KeyRenewal(
+        RecordFile file,
+        CoreDaemon core,
+        DaemonKeys keys,
+        QemuObserver observer,
+        QemuInspection inspection,
+        QemuOperations operations,
+        AtomicReference<@Nullable Failure> lastFailure) {
     private static final Logger LOG = LoggerFactory.getLogger(KeyRenewal.class);
     private static final Duration LIMIT = Duration.ofSeconds(10);
     private static final Duration RETRY = Duration.ofSeconds(30);
     private static final Duration NOTICE = Duration.ofDays(30);
 
-    private record Failure(long nanos, String why) {}
-
-    private volatile @Nullable Failure lastFailure;
-    private final RecordFile file;
-    private final CoreDaemon core;
-    private final DaemonKeys keys;
-    private final QemuObserver observer;
-    private final QemuInspection inspection;
-    private final Secondary secondary;
-
-    KeyRenewal(
-            RecordFile file,
-            CoreDaemon core,
-            DaemonKeys keys,
-            QemuObserver observer,
-            QemuInspection inspection,
-            Secondary secondary) {
-        this.file = file;
-        this.core = core;
-        this.keys = keys;
-        this.observer = observer;
-        this.inspection = inspection;
-        this.secondary = secondary;
-    }
+    record Failure(long nanos, String why) {}
 
     /** Call with the volume locked, after it was examined. */
     void apply() throws HostException {
         MirrorRecord record = file.record().orElse(null);
         if (record == null || !isOutdated(record)) {
-            lastFailure = null;
+            lastFailure.set(null);
             return;
         }
-        Failure last = lastFailure;
+        Failure last = lastFailure.get();
         if (last != null && System.nanoTime() - last.nanos() < RETRY.toNanos()) {
             return;
         }
@@ -75,18 +60,17 @@ final class KeyRenewal {
             if (last == null || !last.why().equals(why)) {
                 LOG.warn("The mirror of {}/{} still uses the previous certificate: {}", file.group, file.volume, why);
             }
-            lastFailure = new Failure(System.nanoTime(), why);
+            lastFailure.set(new Failure(System.nanoTime(), why));
         }
     }
 
     private boolean isOutdated(MirrorRecord record) throws HostException {
         boolean linked =
                 record.sync() == Sync.REPLICATING || record.sync() == Sync.BLOCKED || record.sync() == Sync.LOST;
-        if (record.volume().onLinkLoss() != Volume.LinkLoss.BLOCK || !linked || !core.running()) {
-            return false;
-        }
-
-        return !keys.holdsCurrent(endpoint(record));
+        return record.volume().onLinkLoss() == Volume.LinkLoss.BLOCK
+                && linked
+                && core.running()
+                && !keys.holdsCurrent(endpoint(record));
     }
 
     private static String endpoint(MirrorRecord record) {
@@ -117,13 +101,13 @@ final class KeyRenewal {
                 || !SecondaryRules.mayWait(observer.facts(), record.volume(), record.claim())) {
             return false;
         }
-        secondary.open(record.volume(), record.claim(), false, call);
+        operations.openTarget(record.volume(), record.claim(), false, call);
         return true;
     }
 
     /** Warns if the daemon could not be given the renewed certificate, and its current certificate expires soon. */
     Optional<Reason> finding(String appliance) throws HostException {
-        Failure failure = lastFailure;
+        Failure failure = lastFailure.get();
         if (failure == null) {
             return Optional.empty();
         }

@@ -19,7 +19,7 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /** Promotes a volume to primary: disconnects other writers, writes the record and exposes the volume as a file. */
 record PrimaryAdapter(
-        FrontEndNeeds needs, Function<PrimaryVolume, VolumeLock> locks, Function<PrimaryVolume, Roles> roles)
+        FrontEndNeeds needs, Function<PrimaryVolume, VolumeLock> locks, Function<PrimaryVolume, QemuOperations> roles)
         implements Adapter<PrimaryVolume> {
     @Override
     public Class<PrimaryVolume> kind() {
@@ -30,16 +30,11 @@ record PrimaryAdapter(
     public List<Lack> lacks() {
         List<Lack> tools = Tools.lacks(
                 Map.of(
-                        "qemu-storage-daemon",
-                        "qemu-system-common",
-                        "qemu-io",
-                        "qemu-utils",
-                        "setsid",
-                        "util-linux",
-                        "blkid",
-                        "util-linux",
-                        "wipefs",
-                        "util-linux"),
+                        "qemu-storage-daemon", "qemu-system-common",
+                        "qemu-io", "qemu-utils",
+                        "setsid", "util-linux",
+                        "blkid", "util-linux",
+                        "wipefs", "util-linux"),
                 true);
         return Stream.concat(tools.stream(), needs.fuseLack(false).stream()).toList();
     }

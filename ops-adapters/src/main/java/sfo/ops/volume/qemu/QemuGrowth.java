@@ -13,11 +13,12 @@ import sfo.ops.volume.qemu.commands.QemuHost;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.facts.QemuObserver;
-import sfo.ops.volume.qemu.provisioning.BackingGrowth;
+import sfo.ops.volume.qemu.provisioning.Provisioning;
 import sfo.ops.volume.qemu.rules.GrowthRules;
 import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
@@ -37,19 +38,18 @@ record QemuGrowth(
         FileSystemFreeze frozen,
         QemuObserver observer,
         QemuHost host,
-        BackingGrowth backing,
+        Provisioning provisioning,
         QemuInspection inspection,
-        Primary primary,
-        Roles roles)
+        QemuOperations operations)
         implements DeviceGrowth {
     @Override
     public void check(String group, Volume volume, Call call) throws HostException {
-        lock.run(() -> backing.check(volume, call));
+        lock.run(() -> provisioning.checkGrowth(volume, call));
     }
 
     @Override
     public void prepare(String group, Volume volume, long prepared, Call call) throws HostException {
-        lock.run(() -> backing.prepare(volume, prepared, call));
+        lock.run(() -> provisioning.enlarge(volume, prepared, call));
     }
 
     @Override
@@ -73,11 +73,9 @@ record QemuGrowth(
         if (record.role() != Role.PRIMARY || !front.isPresent()) {
             throw new HostException("volume " + file.volume + " is not served on this appliance");
         }
-        if (!roles.serves(call)) {
-            roles.apply(
-                    new PrimaryVolume(
-                            file.group, record.volume(), record.claim().appliance(), record.claim()),
-                    call);
+        if (!operations.serves(call)) {
+            Claim claim = record.claim();
+            operations.apply(new PrimaryVolume(file.group, record.volume(), claim.appliance(), claim), call);
         }
     }
 
@@ -94,10 +92,10 @@ record QemuGrowth(
         try {
             host.execute(GrowthRules.pause(observer.facts()), call);
             needReplicating(call);
-            primary.disconnect(true, call);
+            operations.disconnect(true, call);
             host.execute(GrowthRules.restart(observer.facts(), volume, before.session()), call);
             Target target = replica.reopen(before.session());
-            primary.connect(
+            operations.connect(
                     new ResyncRules.Request(volume, before.claim(), target, true), Mirror.OtherSide.EQUAL, call);
             while (file.need().sync() == Sync.SYNCING) {
                 call.check("restarting the mirror of " + file.volume);

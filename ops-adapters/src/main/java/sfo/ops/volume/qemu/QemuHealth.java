@@ -3,12 +3,14 @@ package sfo.ops.volume.qemu;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
@@ -25,60 +27,34 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
-/** Diagnoses one volume of the built-in mirror. It does not wait for the volume's lock, whose holder may be stuck. */
-final class QemuHealth implements VolumeHealth {
+/**
+ * Diagnoses one volume of the built-in mirror. It does not wait for the volume's lock, whose holder may be stuck.
+ *
+ * @param suspect the daemon that the last diagnosis found unresponsive for no known reason
+ */
+record QemuHealth(
+        VolumeLock lock,
+        RecordFile file,
+        CoreDaemon core,
+        StorageDaemon fuse,
+        FrontEnd front,
+        ErrorHold errorHold,
+        DiskErrors errors,
+        LinkEvidence evidence,
+        QemuDisk local,
+        QemuObserver observer,
+        QemuInspection inspection,
+        Volume volume,
+        DiskProbe probe,
+        AtomicReference<Optional<StorageDaemon>> suspect)
+        implements VolumeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(QemuHealth.class);
     private static final Duration ANSWER = Duration.ofSeconds(2);
     private static final Duration SLOW_FLUSH = Duration.ofSeconds(6);
 
-    private final DiskProbe disk;
-    /** The daemon that the last diagnosis found unresponsive for no known reason. */
-    private volatile Optional<StorageDaemon> suspect = Optional.empty();
-
-    private final VolumeLock lock;
-    private final RecordFile file;
-    private final CoreDaemon core;
-    private final StorageDaemon fuse;
-    private final FrontEnd front;
-    private final ErrorHold errorHold;
-    private final DiskErrors errors;
-    private final LinkEvidence evidence;
-    private final QemuDisk local;
-    private final QemuObserver observer;
-    private final QemuInspection inspection;
-    private final Volume volume;
-
-    QemuHealth(
-            VolumeLock lock,
-            RecordFile file,
-            CoreDaemon core,
-            StorageDaemon fuse,
-            FrontEnd front,
-            ErrorHold errorHold,
-            DiskErrors errors,
-            LinkEvidence evidence,
-            QemuDisk local,
-            QemuObserver observer,
-            QemuInspection inspection,
-            Volume volume) {
-        this.lock = lock;
-        this.file = file;
-        this.core = core;
-        this.fuse = fuse;
-        this.front = front;
-        this.errorHold = errorHold;
-        this.errors = errors;
-        this.evidence = evidence;
-        this.local = local;
-        this.observer = observer;
-        this.inspection = inspection;
-        this.volume = volume;
-        this.disk = local.probe(volume);
-    }
-
     @Override
     public Optional<Path> disk() {
-        return Optional.of(disk.path());
+        return Optional.of(probe.path());
     }
 
     @Override
@@ -89,7 +65,8 @@ final class QemuHealth implements VolumeHealth {
         }
         // Requests that wait for the replica or a daemon block a release even if the disk is dead rather than hung.
         // Report a hang, so that the caller disconnects the volume.
-        boolean blocks = symptom == Symptom.STUCK && (holdsError() || waitsForReplica() || suspect.isPresent());
+        boolean blocks = symptom == Symptom.STUCK
+                && (holdsError() || waitsForReplica() || suspect.get().isPresent());
         return blocks ? fault.map(found -> found.kind().hangs(volume.name(), found.text())) : fault;
     }
 
@@ -105,16 +82,16 @@ final class QemuHealth implements VolumeHealth {
 
     private Fault heldError(Call call) throws HostException {
         local.collectErrors(volume, call);
-        Fault cause = local.inspectOpenDisk(disk)
-                .or(() -> errors.fault(disk.path(), volume))
-                .orElseGet(() -> disk.fault(volume, "has failed a request", false));
+        Fault cause = local.inspectOpenDisk(probe)
+                .or(() -> errors.fault(probe.path(), volume))
+                .orElseGet(() -> probe.fault(volume, "has failed a request", false));
         return Fault.Kind.DISK.fails(
                 volume.name(),
                 cause.text() + "; clients wait up to " + ErrorHold.LIMIT.toSeconds() + " s for a handover");
     }
 
     private Optional<Fault> findFault(Symptom symptom, Call call) throws HostException {
-        Optional<Fault> fault = probe(symptom, call);
+        Optional<Fault> fault = inspect(symptom, call);
         Optional<MirrorRecord> record = file.record();
         if (record.isEmpty() || symptom == Symptom.STUCK) {
             return fault;
@@ -123,8 +100,8 @@ final class QemuHealth implements VolumeHealth {
         if (fault.filter(found -> found.kind() == Fault.Kind.DISK).isPresent()) {
             return fault;
         }
-        errors.testReads(disk.path(), volume, System.nanoTime());
-        Optional<Fault> media = errors.fault(disk.path(), volume);
+        errors.testReads(probe.path(), volume, System.nanoTime());
+        Optional<Fault> media = errors.fault(probe.path(), volume);
         // If the disk has media errors and the replica is up to date, report a failed disk instead of repairing in
         // place. A repair would drop the good replica, or mirror a file system checker's changes from the bad disk to
         // it.
@@ -138,10 +115,10 @@ final class QemuHealth implements VolumeHealth {
         return fault.or(() -> media);
     }
 
-    private Optional<Fault> probe(Symptom symptom, Call call) throws HostException {
+    private Optional<Fault> inspect(Symptom symptom, Call call) throws HostException {
         Optional<MirrorRecord> record = file.record();
         if (symptom == Symptom.NONE || !core.running()) {
-            suspect = Optional.empty();
+            suspect.set(Optional.empty());
         }
         if (record.isPresent() && symptom == Symptom.STUCK) {
             // Diagnose a stuck volume in any role, because a failed promotion must be reverted too.
@@ -155,15 +132,15 @@ final class QemuHealth implements VolumeHealth {
         // purpose.
         boolean down = symptom != Symptom.UNUSED && !(core.running() && front.running()) && !lock.isLocked();
         boolean works = symptom == Symptom.NONE && !down;
-        Optional<Fault> fault = works ? local.inspectOpenDisk(disk) : disk.inspect(sized);
+        Optional<Fault> fault = works ? local.inspectOpenDisk(probe) : probe.inspect(sized);
         if (fault.isEmpty() && local.reservation(sized).isExhausted(call)) {
-            fault = Optional.of(disk.fault(volume, "fails writes: its file system is full", false));
+            fault = Optional.of(probe.fault(volume, "fails writes: its file system is full", false));
         }
         if (fault.isPresent() || symptom == Symptom.UNUSED) {
             return fault;
         }
         if (down || symptom == Symptom.FAILS) {
-            fault = disk.read(volume);
+            fault = probe.read(volume);
         }
         if (fault.isEmpty() && down) {
             return Optional.of(Fault.Kind.DAEMON.fails(volume.name(), daemonText("is not running")));
@@ -173,7 +150,7 @@ final class QemuHealth implements VolumeHealth {
 
     private Optional<Fault> hang(Symptom symptom) throws HostException {
         Optional<StorageDaemon> silent = silentDaemon(symptom);
-        suspect = silent;
+        suspect.set(silent);
         if (silent.isPresent() && !core.isBlockedInKernel()) {
             // Test the disk first, because a daemon also stops responding while it waits for asynchronous disk
             // requests.
@@ -183,13 +160,13 @@ final class QemuHealth implements VolumeHealth {
         if (silent.isEmpty() && symptom == Symptom.STUCK) {
             return testDisk();
         }
-        return disk.hasProgressed() || (silent.isEmpty() && isCoreUnavailable())
+        return probe.hasProgressed() || (silent.isEmpty() && isCoreUnavailable())
                 ? Optional.empty()
-                : Optional.of(disk.fault(volume, "does not complete writes", true));
+                : Optional.of(probe.fault(volume, "does not complete writes", true));
     }
 
     private Optional<Fault> testDisk() throws HostException {
-        return disk.readAndFlush(volume, ANSWER).filter(fault -> !fault.hangs() || !disk.hasProgressed());
+        return probe.readAndFlush(volume, ANSWER).filter(fault -> !fault.hangs() || !probe.hasProgressed());
     }
 
     private String daemonText(String problem) {
@@ -223,16 +200,16 @@ final class QemuHealth implements VolumeHealth {
 
     @Override
     public void killHung(Call call) throws HostException {
-        Optional<StorageDaemon> silent = suspect.filter(QemuHealth::isSilent);
+        Optional<StorageDaemon> silent = suspect.get().filter(QemuHealth::isSilent);
         if (silent.isPresent()) {
             observer.noteLink();
             silent.get().kill(call);
         }
         // Test the disk before the daemon is restarted. A restart disconnects the replica, which may be the only good
         // copy.
-        Optional<Fault> fault = disk.inspect(file.need().volume());
+        Optional<Fault> fault = probe.inspect(file.need().volume());
         if (fault.isEmpty()) {
-            fault = disk.readAndFlush(volume, SLOW_FLUSH);
+            fault = probe.readAndFlush(volume, SLOW_FLUSH);
         }
         if (fault.isPresent()) {
             throw new HostException(fault.get().text());
@@ -250,7 +227,7 @@ final class QemuHealth implements VolumeHealth {
         observer.noteLink();
         evidence.onStopped(System.nanoTime());
         recordLastState();
-        local.onCutOff(disk);
+        local.onCutOff(probe);
         core.kill(call);
         return true;
     }

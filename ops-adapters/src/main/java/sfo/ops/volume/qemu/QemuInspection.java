@@ -1,13 +1,22 @@
 package sfo.ops.volume.qemu;
 
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.guard.BackingFindings;
+import sfo.ops.volume.qemu.commands.BackingProtection;
+import sfo.ops.volume.qemu.commands.OlderCopy;
 import sfo.ops.volume.qemu.commands.QemuHost;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
 import sfo.ops.volume.qemu.facts.LinkEvidence;
+import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.qemu.facts.RetryPause;
 import sfo.ops.volume.qemu.facts.VoteHold;
@@ -21,74 +30,32 @@ import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.Unrecorded;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.OtherCopies;
+import sfo.protocol.model.ResyncProgress;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
 
-/** Keeps one volume's record in step with its daemons. Call with the volume locked. */
-final class QemuInspection {
-    /** A healthy mirror gets a full examination once in this many probes. */
-    private static final int PROBES_PER_EXAMINATION = 5;
-
-    private final RecordFile file;
-    private final AtomicBoolean told;
-    private final CoreDaemon core;
-    private final MirrorJobs jobs;
-    private final VoteHold vote;
-    private final WriteHold hold;
-    private final RetryPause retries;
-    private final LinkEvidence evidence;
-    private final QemuObserver observer;
-    private final QemuHost host;
-
-    private int looks;
-
-    /** @param told whether the core daemon has sent an event since the last examination */
-    QemuInspection(
-            RecordFile file,
-            AtomicBoolean told,
-            CoreDaemon core,
-            MirrorJobs jobs,
-            VoteHold vote,
-            WriteHold hold,
-            RetryPause retries,
-            LinkEvidence evidence,
-            QemuObserver observer,
-            QemuHost host) {
-        this.file = file;
-        this.told = told;
-        this.core = core;
-        this.jobs = jobs;
-        this.vote = vote;
-        this.hold = hold;
-        this.retries = retries;
-        this.evidence = evidence;
-        this.observer = observer;
-        this.host = host;
-    }
-
-    /**
-     * A cheaper {@link #examine} for a healthy mirror. Job changes and the daemon's exit arrive as events, so most
-     * probes check only the connection.
-     */
-    void look(Call call) throws HostException {
-        boolean well =
-                file.record().filter(now -> now.sync() == Sync.REPLICATING).isPresent();
-        if (well
-                && !told.get()
-                && !vote.needsLook()
-                && core.isMonitored()
-                && ++looks % PROBES_PER_EXAMINATION != 0
-                && observer.stillConnected()) {
-            return;
-        }
-        told.set(false);
-        try {
-            examine(call);
-        } catch (HostException | RuntimeException e) {
-            told.set(true);
-            throw e;
-        }
-    }
+/** Keeps one volume's record in step with its daemons, and describes it to the agent. Call with the volume locked. */
+record QemuInspection(
+        RecordFile file,
+        CoreDaemon core,
+        MirrorJobs jobs,
+        FrontEnd front,
+        VoteHold vote,
+        WriteHold hold,
+        RetryPause retries,
+        LinkEvidence evidence,
+        QemuDisk local,
+        QemuObserver observer,
+        BackingProtection protection,
+        Function<Volume, OlderCopy> older,
+        QemuHost host) {
+    /** A daemon that takes longer to answer is reported as failed. */
+    private static final Duration ANSWER = Duration.ofSeconds(10);
 
     /** Updates the record from the current state of the daemons and their connections. */
     void examine(Call call) throws HostException {
@@ -136,5 +103,150 @@ final class QemuInspection {
                 voted ? PrimaryRules.Hold.VOTE : timed ? PrimaryRules.Hold.TIMED : PrimaryRules.Hold.NONE,
                 PrimaryRules.needsBitmaps(facts, job) ? observer.bitmaps(call) : Bitmaps.UNKNOWN);
         host.execute(PrimaryRules.observe(facts, seen), call);
+    }
+
+    MirrorState state(Volume volume, Call call) throws HostException {
+        String trouble = "";
+        try {
+            examine(call.atMost(ANSWER));
+        } catch (HostException e) {
+            trouble = String.valueOf(e.getMessage());
+        }
+        MirrorState state = withBacking(ofRecord(volume, trouble, call), volume, call);
+        Sync recorded = file.record().map(MirrorRecord::sync).orElse(Sync.NEW);
+        return withKept(withCopies(state, volume, trouble.isEmpty(), call), volume)
+                .withHold(vote.state(state.role(), recorded));
+    }
+
+    /** @param trouble the error from querying the daemons; empty if they answered */
+    private MirrorState ofRecord(Volume volume, String trouble, Call call) throws HostException {
+        MirrorRecord record = file.record().orElse(null);
+        if (record == null) {
+            return Unrecorded.state(file.group, volume);
+        }
+        if (record.role() == Role.PRIMARY) {
+            return primary(record, trouble, call);
+        }
+        String detail = trouble.isEmpty() ? observer.detail() : trouble;
+        if (record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING && !observer.connected()) {
+            // The replica is identical, and the primary of the handover has not connected yet.
+            return record.state(Role.SECONDARY, Sync.CLEAN, 0, "waiting for the primary");
+        }
+        return record.state(record.role(), record.sync(), 0, detail);
+    }
+
+    private MirrorState primary(MirrorRecord record, String trouble, Call call) throws HostException {
+        boolean coreRuns = core.running();
+        boolean frontRuns = front.running();
+        if (!coreRuns && !frontRuns && !record.ofThisBoot()) {
+            MirrorRecord ended = observer.facts().ended();
+            String how = ended.sync() == Sync.SOLO ? "standalone" : "replicating";
+            return ended.state(Role.IDLE, ended.sync(), 0, "was primary (" + how + ") when it stopped");
+        }
+        if (!coreRuns || !frontRuns || !trouble.isEmpty()) {
+            String down = !coreRuns
+                    ? "the volume's core daemon is not running"
+                    : "the volume's NBD device or FUSE export is not running";
+            return record.state(Role.PRIMARY, Sync.FAILED, 0, trouble.isEmpty() ? down : trouble);
+        }
+        if (vote.isLost()) {
+            return record.in(Sync.BLOCKED, file.lastAlive(record))
+                    .state(
+                            Role.PRIMARY,
+                            Sync.BLOCKED,
+                            0,
+                            "the replica is lost; writes are held until a majority has recorded that");
+        }
+        String detail = record.target()
+                .map(target -> (record.sync() == Sync.SOLO ? "last mirrored to " : "mirroring to ") + shown(target))
+                .orElse("the standby has not been connected since this appliance became active");
+        if (!observer.detail().isEmpty()) {
+            detail = detail + "; " + observer.detail();
+        }
+        long behind = 0;
+        Optional<ResyncProgress> resync = Optional.empty();
+        if (record.sync() != Sync.REPLICATING) {
+            try {
+                behind = observer.behind(call);
+                if (record.sync() == Sync.SYNCING) {
+                    resync = host.resyncProgress(call);
+                }
+            } catch (HostException e) {
+                detail = detail + "; " + e.getMessage();
+            }
+        }
+        return record.state(Role.PRIMARY, record.sync(), behind, detail).withResync(resync);
+    }
+
+    private static String shown(Target target) {
+        return target.host() + ":" + target.port() + " " + target.export();
+    }
+
+    /**
+     * Adds the backing's faults to the state. A running primary, or a volume with unreplicated writes, is not reported
+     * as FAILED, because peers must still learn of its role or its writes.
+     */
+    private MirrorState withBacking(MirrorState state, Volume volume, Call call) throws HostException {
+        if (file.record().isEmpty()) {
+            return state;
+        }
+        Optional<String> fault = local.guard(volume).fault(call);
+        if (fault.isEmpty()) {
+            return withChanges(state, volume, call);
+        }
+        protection.onFault(local.backing(volume), call);
+        return state.role() == Role.PRIMARY || state.sync() == Sync.SOLO
+                ? state.explainedToo(fault.get())
+                : file.need().state(state.role(), Sync.FAILED, 0, fault.get());
+    }
+
+    private MirrorState withChanges(MirrorState state, Volume volume, Call call) throws HostException {
+        MirrorState described = state;
+        try {
+            protection.refresh(local.backing(volume), call);
+        } catch (HostException e) {
+            described = state.explainedToo(String.valueOf(e.getMessage()));
+        }
+        return protection.isChanged() ? BackingFindings.changed(file.need(), described) : described;
+    }
+
+    private MirrorState withCopies(MirrorState state, Volume volume, boolean answers, Call call) throws HostException {
+        Optional<MirrorRecord> record = file.record();
+        if (record.isEmpty()) {
+            return state;
+        }
+        if (state.sync() != Sync.INCONSISTENT) {
+            return state.withCopies(new OtherCopies(isPeerComplete(record.get(), state), false, List.of()));
+        }
+        OlderCopy copy = older.apply(volume);
+        boolean exists = answers && copy.exists(call);
+        return record.get().base().isEmpty() && !exists
+                ? state
+                : state.explainedToo(copy.describe(exists)).withCopies(new OtherCopies(false, exists, List.of()));
+    }
+
+    private MirrorState withKept(MirrorState state, Volume volume) {
+        Optional<String> progress = host.splitBrainProgress();
+        if (progress.isPresent()) {
+            return state.explained(progress.get());
+        }
+        try {
+            return SplitBrainCopy.listed(state, local.keptFolder(volume));
+        } catch (HostException e) {
+            return state.explainedToo(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** See {@link OtherCopies#peerComplete}. A running or cleanly stopped mirror already shows this in its state. */
+    private boolean isPeerComplete(MirrorRecord record, MirrorState state) {
+        if (record.role() == Role.IDLE && record.sync() == Sync.CLEAN) {
+            return state.sync() == Sync.FAILED;
+        }
+        boolean mirrored = record.sync() == (record.role() == Role.PRIMARY ? Sync.REPLICATING : Sync.LOST);
+        return mirrored
+                && record.role() != Role.SECONDARY
+                && state.sync() != Sync.REPLICATING
+                && !record.volume().mirrorsAsynchronously()
+                && evidence.vouches(System.nanoTime());
     }
 }

@@ -13,6 +13,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -31,6 +32,7 @@ import sfo.ops.exec.Tools;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.Comparison.LocalCopy;
 import sfo.ops.volume.DeviceGrowth;
+import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
@@ -45,14 +47,12 @@ import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.commands.BackingProtection;
-import sfo.ops.volume.qemu.commands.CleanShutdown;
 import sfo.ops.volume.qemu.commands.Differences;
 import sfo.ops.volume.qemu.commands.OlderCopy;
 import sfo.ops.volume.qemu.commands.QemuDaemons;
 import sfo.ops.volume.qemu.commands.QemuHost;
 import sfo.ops.volume.qemu.commands.QemuLink;
 import sfo.ops.volume.qemu.commands.Records;
-import sfo.ops.volume.qemu.commands.Resyncs;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.ErrorHold;
@@ -62,7 +62,6 @@ import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.facts.Backings;
-import sfo.ops.volume.qemu.facts.FailedDisk;
 import sfo.ops.volume.qemu.facts.LinkEvidence;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
@@ -70,9 +69,7 @@ import sfo.ops.volume.qemu.facts.RetryPause;
 import sfo.ops.volume.qemu.facts.StallWatch;
 import sfo.ops.volume.qemu.facts.VoteHold;
 import sfo.ops.volume.qemu.facts.WriteHold;
-import sfo.ops.volume.qemu.provisioning.BackingGrowth;
 import sfo.ops.volume.qemu.provisioning.Provisioning;
-import sfo.ops.volume.qemu.provisioning.QemuExistingVolumes;
 import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.volume.state.MarkerFile;
@@ -107,22 +104,15 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             DiskErrors errors,
             QemuDisk local,
             QemuObserver observer,
-            HoldSetting timedHold,
+            Records.Action<Boolean> timedHold,
             Provisioning provisioning,
-            QemuExistingVolumes existing,
             QemuInspection inspection,
-            Primary primary,
-            Secondary secondary,
-            Roles roles,
+            QemuOperations operations,
             ReplicaSet set,
             QemuGrowth growth,
-            QemuReport report,
+            QemuCopies copies,
             QemuUpkeep upkeep,
             Function<Volume, VolumeHealth> health) {}
-
-    private interface HoldSetting {
-        void set(boolean hold) throws HostException;
-    }
 
     private final Backings backings;
     private final Path run;
@@ -220,17 +210,16 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         var stalls = new StallWatch();
         var retries = new RetryPause();
         var evidence = new LinkEvidence();
-        var local =
-                new QemuDisk(exec, backings, file, folder, core, fuse, front, failedRequests, errors, new FailedDisk());
+        var failedDisk = new AtomicReference<Optional<DiskProbe>>(Optional.empty());
+        var local = new QemuDisk(exec, backings, file, folder, core, fuse, front, failedRequests, errors, failedDisk);
         var observer = new QemuObserver(file, core, jobs, vote, stalls, evidence, lookAfter);
 
         var records = new Records(file, observer, errorHold, changed);
-        var protection = new BackingProtection(exec, file, core, folder);
+        var protection = new BackingProtection(exec, file, core, records, folder);
         var link = new QemuLink(
                 exec, file, core, jobs, vote, observer, () -> others.get().map(Parts::observer));
         var daemons = new QemuDaemons(
                 network.address(), file, folder, core, front, errorHold, evidence, local, protection, link);
-        var cleanShutdown = new CleanShutdown(file.sibling("clean"), jobs, protection);
         Function<Volume, OlderCopy> older = volume ->
                 new OlderCopy(exec, file, core, protection, records, local.backing(volume), local.keptFolder(volume));
         var host = new QemuHost(
@@ -251,8 +240,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 daemons,
                 older,
                 new SplitBrainCopies(),
-                new Resyncs());
-
+                new AtomicReference<>(Optional.empty()));
         var provisioning = new Provisioning(
                 exec,
                 zfs,
@@ -269,29 +257,29 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 records,
                 protection,
                 link,
-                cleanShutdown,
                 older);
-        var existing = new QemuExistingVolumes(
-                exec, zfs, needs, file, folder, keeping, core, front, local, records, protection, provisioning);
-        var enlarging = new BackingGrowth(exec, file, local, protection);
 
-        var inspection = new QemuInspection(file, told, core, jobs, vote, hold, retries, evidence, observer, host);
-        var primary = new Primary(exec, file, core, jobs, vote, stalls, retries, local, observer, host, inspection);
-        var secondary = new Secondary(
-                appliance(),
+        var inspection = new QemuInspection(
+                file, core, jobs, front, vote, hold, retries, evidence, local, observer, protection, older, host);
+        var operations = new QemuOperations(
                 network.address(),
+                exec,
                 file,
                 core,
+                jobs,
+                fuse,
                 front,
+                vote,
+                stalls,
+                retries,
                 errors,
                 local,
                 observer,
                 protection,
                 host,
                 inspection);
-        var roles = new Roles(file, core, fuse, front, vote, local, observer, cleanShutdown, host, inspection, primary);
-        var renewal = new KeyRenewal(file, core, keys, observer, inspection, secondary);
-        HoldSetting timedHold = wanted -> {
+        var renewal = new KeyRenewal(file, core, keys, observer, inspection, operations, new AtomicReference<>());
+        Records.Action<Boolean> timedHold = wanted -> {
             hold.set(wanted);
             errorHold.want(wanted);
             records.updateErrorHold();
@@ -309,30 +297,15 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 observer,
                 timedHold,
                 provisioning,
-                existing,
                 inspection,
-                primary,
-                secondary,
-                roles,
+                operations,
                 new ReplicaSet(
-                        lock, file, observer, inspection, () -> others.get().map(Parts::set)),
-                new QemuGrowth(lock, file, core, front, frozen, observer, host, enlarging, inspection, primary, roles),
-                new QemuReport(
-                        appliance(),
-                        needs,
-                        file,
-                        core,
-                        front,
-                        vote,
-                        evidence,
-                        local,
-                        observer,
-                        protection,
-                        older,
-                        host,
-                        inspection,
-                        renewal),
+                        lock, file, observer, inspection, () -> others.get().map(Parts::set), new AtomicReference<>()),
+                new QemuGrowth(lock, file, core, front, frozen, observer, host, provisioning, inspection, operations),
+                new QemuCopies(exec, lock, file, core, front, frozen, records),
                 new QemuUpkeep(
+                        needs,
+                        told,
                         lock,
                         file,
                         core,
@@ -360,18 +333,16 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                         local,
                         observer,
                         inspection,
-                        volume));
-    }
-
-    private interface Work {
-        void on(Parts parts) throws HostException;
+                        volume,
+                        local.probe(volume),
+                        new AtomicReference<>(Optional.empty())));
     }
 
     private interface Query<T> {
         T of(Parts parts) throws HostException;
     }
 
-    private void locked(String group, Volume volume, Work work) throws HostException {
+    private void locked(String group, Volume volume, Records.Action<Parts> work) throws HostException {
         Parts parts = of(group, volume);
         parts.lock.run(() -> work.on(parts));
     }
@@ -422,28 +393,13 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return parts.file
                 .record()
                 .map(MirrorRecord::volume)
-                .map(it -> new SnapshotImages(
-                        group,
-                        it,
-                        keptFolder(group, it),
-                        new QemuImageSource(exec, parts.core, parts.front, parts.frozen, backing(group, it))));
+                .map(it ->
+                        new SnapshotImages(group, it, keptFolder(group, it), parts.copies.images(backing(group, it))));
     }
 
     /** @param served whether the volume is served here. See {@link PointInTimeCopy.Factory} */
     public PointInTimeCopy copy(String group, Volume volume, boolean served, Path scratch, Path sockets) {
-        Parts parts = of(group, volume);
-        var daemon = new StorageDaemon(exec, sockets, "copy", _ -> {});
-        return new ReplicaCopy(
-                exec,
-                parts.lock,
-                parts.file,
-                parts.core,
-                parts.frozen,
-                backing(group, volume),
-                served,
-                scratch,
-                sockets,
-                daemon);
+        return of(group, volume).copies.pointInTime(backing(group, volume), served, scratch, sockets);
     }
 
     public VolumeHealth health(String group, Volume volume) {
@@ -456,13 +412,13 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     /** See {@link Growth#reopen}. */
     public Target reopen(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
-        return ask(group, volume.name(), parts -> parts.secondary.reopen(volume, claim, link, call));
+        return ask(group, volume.name(), parts -> parts.operations.reopen(volume, claim, link, call));
     }
 
     @Override
     public Adapter<Resource.PrimaryVolume> primary() {
         return new PrimaryAdapter(
-                needs, it -> of(it.group(), it.volume()).lock, it -> of(it.group(), it.volume()).roles);
+                needs, it -> of(it.group(), it.volume()).lock, it -> of(it.group(), it.volume()).operations);
     }
 
     @Override
@@ -486,12 +442,12 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public MirrorState state(String group, Volume volume, Call call) throws HostException {
-        return ask(group, volume.name(), parts -> parts.report.state(volume, call));
+        return ask(group, volume.name(), parts -> parts.inspection.state(volume, call));
     }
 
     @Override
     public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
-        return of(group, volume).report.findings(volume, call);
+        return of(group, volume).upkeep.findings(volume, call);
     }
 
     /** Measures progress by the daemon's I/O, because the disk below a backing file has other users too. */
@@ -511,40 +467,34 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             @Override
             public ExistingData inspect(String group, String volume, Path device, Claim claim, Call call)
                     throws HostException {
-                return ask(group, volume, parts -> parts.existing.inspect(fstab, device, claim, call));
+                return ask(group, volume, parts -> parts.provisioning.inspect(fstab, device, claim, call));
             }
 
             @Override
             public void keep(String group, Volume volume, Claim claim, Call call) throws HostException {
-                locked(group, volume, parts -> parts.existing.keep(fstab, volume, claim, call));
+                locked(group, volume, parts -> parts.provisioning.keep(fstab, volume, claim, call));
             }
 
             @Override
             public List<String> preparePool(String group, Volume volume, Claim claim, Call call) throws HostException {
-                return ask(group, volume.name(), parts -> parts.existing.preparePool(volume, claim, call));
+                return ask(group, volume.name(), parts -> parts.provisioning.preparePool(volume, claim, call));
             }
 
             @Override
             public void abandon(String group, Volume volume, Call call) throws HostException {
-                locked(group, volume, parts -> parts.existing.abandon(volume, call));
+                locked(group, volume, parts -> parts.provisioning.abandon(volume, call));
             }
         };
     }
 
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
-        locked(group, volume, parts -> {
-            parts.provisioning.needCreatable(volume, call);
-            parts.provisioning.create(volume, call);
-        });
+        locked(group, volume, parts -> parts.provisioning.create(volume, call));
     }
 
     @Override
     public void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {
-        locked(group, volume, parts -> {
-            parts.provisioning.needCreatable(volume, call);
-            parts.provisioning.check(volume, wipe, call);
-        });
+        locked(group, volume, parts -> parts.provisioning.check(volume, wipe, call));
     }
 
     @Override
@@ -582,28 +532,28 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return ask(
                 group,
                 volume.name(),
-                parts -> parts.secondary.open(parts.local.neverShrunk(volume), claim, equal, call));
+                parts -> parts.operations.openTarget(parts.local.neverShrunk(volume), claim, equal, call));
     }
 
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
         of(group, volume).set.awaitOthers(call);
-        locked(group, volume, parts -> parts.secondary.begin(volume, claim, target, call));
+        locked(group, volume, parts -> parts.operations.targetBegins(volume, claim, target, call));
     }
 
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
-        locked(group, volume, parts -> parts.secondary.confirm(volume, claim, link, call));
+        locked(group, volume, parts -> parts.operations.targetSynced(volume, claim, link, call));
     }
 
     @Override
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
-        locked(group, volume, parts -> parts.secondary.close(inOrder, call));
+        locked(group, volume, parts -> parts.operations.closeTarget(inOrder, call));
     }
 
     @Override
     public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
-        locked(group, volume, parts -> parts.secondary.distrust(ahead, call));
+        locked(group, volume, parts -> parts.operations.distrustReplica(ahead, call));
     }
 
     @Override
@@ -612,37 +562,37 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             throws HostException {
         locked(group, volume, parts -> {
             var request = new ResyncRules.Request(parts.local.neverShrunk(volume), claim, target, equal);
-            parts.primary.connect(request, other, call);
+            parts.operations.connect(request, other, call);
         });
     }
 
     @Override
     public void serves(String group, Volume volume, Call call) throws HostException {
-        locked(group, volume, parts -> parts.roles.served(call));
+        locked(group, volume, parts -> parts.operations.served(call));
     }
 
     @Override
     public void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {
-        locked(group, volume, parts -> parts.timedHold.set(hold));
+        locked(group, volume, parts -> parts.timedHold.on(hold));
     }
 
     @Override
     public void disconnect(String group, Volume volume, Call call) throws HostException {
         locked(group, volume, parts -> {
             parts.vote.awaitRelease();
-            parts.primary.disconnect(false, call);
+            parts.operations.disconnect(false, call);
         });
     }
 
     @Override
     public void endLink(String group, Volume volume, String link, Optional<WhilePaused> first, Call call)
             throws HostException {
-        locked(group, volume, parts -> parts.primary.endLink(link, first, call));
+        locked(group, volume, parts -> parts.operations.endLink(link, first, call));
     }
 
     @Override
     public void disconnectUnused(String group, Volume volume, Call call) throws HostException {
-        locked(group, volume, parts -> parts.primary.disconnect(true, call));
+        locked(group, volume, parts -> parts.operations.disconnect(true, call));
     }
 
     @Override
@@ -656,17 +606,17 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
             throws HostException {
-        locked(group, volume, parts -> parts.primary.releaseWrites(link, discardable, call));
+        locked(group, volume, parts -> parts.operations.releaseWrites(link, discardable, call));
     }
 
     @Override
     public void shutDown(String group, Volume volume, Call call) throws HostException {
-        locked(group, volume, parts -> parts.roles.shutDown(volume, call));
+        locked(group, volume, parts -> parts.operations.shutDown(volume, call));
     }
 
     @Override
     public void distrust(String group, Volume volume, Call call) throws HostException {
-        locked(group, volume, parts -> parts.primary.distrust(call));
+        locked(group, volume, parts -> parts.operations.distrust(call));
     }
 
     @Override

@@ -1,7 +1,11 @@
 package sfo.ops.volume.qemu;
 
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -9,6 +13,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.engine.VolumeLock;
+import sfo.ops.volume.guard.BackingFindings;
 import sfo.ops.volume.qemu.commands.BackingProtection;
 import sfo.ops.volume.qemu.commands.OlderCopy;
 import sfo.ops.volume.qemu.commands.QemuHost;
@@ -16,17 +21,27 @@ import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.ErrorHold;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
+import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
-/** What the agent does for one volume without being asked. */
+/**
+ * What the agent does for one volume without being asked, and the problems that it finds.
+ *
+ * @param told whether the core daemon has sent an event since the last examination
+ */
 record QemuUpkeep(
+        FrontEndNeeds needs,
+        AtomicBoolean told,
         VolumeLock lock,
         RecordFile file,
         CoreDaemon core,
@@ -50,7 +65,7 @@ record QemuUpkeep(
     void probe() {
         try {
             lock.tryRun(100, () -> {
-                inspection.look(Call.within(PROBE_TIMEOUT));
+                look();
                 observer.detail("");
                 records.updateErrorHold();
                 endRepeatedRead();
@@ -68,10 +83,19 @@ record QemuUpkeep(
         }
     }
 
-    /**
-     * Fails the read of a bad sector, which the FUSE daemon would otherwise repeat forever while serving nothing else.
-     *
-     */
+    private void look() throws HostException {
+        if (told.get() || !observer.seemsHealthy()) {
+            told.set(false);
+            try {
+                inspection.examine(Call.within(PROBE_TIMEOUT));
+            } catch (HostException | RuntimeException e) {
+                told.set(true);
+                throw e;
+            }
+        }
+    }
+
+    /** Fails the read of a bad sector, which the FUSE daemon would otherwise repeat forever while serving nothing else. */
     private void endRepeatedRead() throws HostException {
         // Do nothing while writes are held, because failNextRead rearranges QEMU's nodes and would wait for those
         // writes.
@@ -85,23 +109,16 @@ record QemuUpkeep(
     }
 
     private void watchOlderCopy() throws HostException {
-        if (file.record()
-                .filter(now -> now.sync() == Sync.INCONSISTENT
-                        && older.apply(now.volume()).isShortOfSpace())
-                .isPresent()) {
-            LOG.warn(
-                    "Giving up the older state of {}/{}: {} is nearly full",
-                    file.group,
-                    file.volume,
-                    local.keptFolder(file.need().volume()));
+        Optional<Volume> volume =
+                file.record().filter(now -> now.sync() == Sync.INCONSISTENT).map(MirrorRecord::volume);
+        if (volume.isPresent() && older.apply(volume.get()).isShortOfSpace()) {
+            Path full = local.keptFolder(volume.get());
+            LOG.warn("Giving up the older state of {}/{}: {} is nearly full", file.group, file.volume, full);
             host.execute(SecondaryRules.dropOlderCopy(observer.facts()), Call.within(LIMIT));
         }
     }
 
-    /**
-     * Starts any missing protection of the backing. Also reports changes
-     * to the backing that bypassed the mirror.
-     */
+    /** Starts any missing protection of the backing. Also reports changes to it that bypassed the mirror. */
     private void protectBacking() throws HostException {
         Optional<Volume> volume = file.record().map(MirrorRecord::volume);
         if (volume.isPresent()) {
@@ -113,6 +130,29 @@ record QemuUpkeep(
                 changed.run();
             }
         }
+    }
+
+    /** Needs no lock. */
+    List<Reason> findings(Volume volume, Call call) throws HostException {
+        String appliance = local.appliance();
+        List<Reason> reasons = new ArrayList<>();
+        needs.fuseLack(true)
+                .filter(lack -> volume.hasPool())
+                .map(lack -> ReasonCode.ADAPTER_LACKS.blocks(appliance + " lacks " + lack.what(), lack.mend()))
+                .ifPresent(reasons::add);
+        renewal.finding(appliance).ifPresent(reasons::add);
+        local.reservation(volume).finding(appliance, call).ifPresent(reasons::add);
+        Optional<MirrorRecord> record = file.record();
+        if (record.isPresent()) {
+            Backing backing = local.backing(volume);
+            reasons.addAll(protection.findings(record.get(), appliance, backing));
+            if (record.get().role() == Role.PRIMARY
+                    && core.running()
+                    && !local.guard(volume).isOpenByDaemon()) {
+                reasons.add(BackingFindings.replaced(record.get(), appliance, backing.path()));
+            }
+        }
+        return reasons;
     }
 
     /** Disconnects from the daemons, which keep running. */

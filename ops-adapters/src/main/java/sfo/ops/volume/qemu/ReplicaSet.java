@@ -17,8 +17,18 @@ import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
-/** Keeps replicas that were lost together unchanged, so that they stay crash-consistent with each other. */
-final class ReplicaSet {
+/**
+ * Keeps replicas that were lost together unchanged, so that they stay crash-consistent with each other.
+ *
+ * @param others the group's other volumes
+ */
+record ReplicaSet(
+        VolumeLock lock,
+        RecordFile file,
+        QemuObserver observer,
+        QemuInspection inspection,
+        Supplier<Stream<ReplicaSet>> others,
+        AtomicReference<@Nullable Waiting> waiting) {
     /**
      * Replicas that lost their links within this interval of each other form a set. Before a replica in a set is
      * resynced, it waits at most this long for the primaries of the other replicas to return.
@@ -31,29 +41,7 @@ final class ReplicaSet {
     private static final Poll POLL = Poll.every(Duration.ofMillis(20));
 
     /** When a replica's resync was first and last postponed. */
-    private record Waiting(long since, long last) {}
-
-    private final VolumeLock lock;
-    private final RecordFile file;
-    private final QemuObserver observer;
-    private final QemuInspection inspection;
-    private final Supplier<Stream<ReplicaSet>> others;
-
-    private final AtomicReference<@Nullable Waiting> waiting = new AtomicReference<>();
-
-    /** @param others the group's other volumes */
-    ReplicaSet(
-            VolumeLock lock,
-            RecordFile file,
-            QemuObserver observer,
-            QemuInspection inspection,
-            Supplier<Stream<ReplicaSet>> others) {
-        this.lock = lock;
-        this.file = file;
-        this.observer = observer;
-        this.inspection = inspection;
-        this.others = others;
-    }
+    record Waiting(long since, long last) {}
 
     /**
      * Called before a resync, without the lock. Waits until all the set's primaries have returned, for at most a minute. Only one

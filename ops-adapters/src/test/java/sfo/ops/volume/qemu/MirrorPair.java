@@ -38,6 +38,7 @@ import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.guard.ChangeDetector;
+import sfo.ops.volume.guard.DeviceLock;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.repair.Replica;
@@ -374,7 +375,7 @@ public final class MirrorPair {
             try {
                 // Stop the watcher first, because it would flush the disk when the daemon exits.
                 side.find(ChangeDetector.class).stopWatching();
-                side.protection.releaseDevice(call());
+                side.find(DeviceLock.class).release(call());
                 killDaemons(volume);
             } finally {
                 side.lock.unlock();

@@ -1,26 +1,35 @@
 package sfo.ops.volume.qemu.commands;
 
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
+import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.guard.BackingFindings;
 import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.guard.DeviceLock;
 import sfo.ops.volume.guard.Trust;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.facts.BackingGuard;
+import sfo.ops.volume.qemu.rules.ProtectionRules;
+import sfo.ops.volume.qemu.rules.RoleRules;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
-import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 
 /**
@@ -37,6 +46,7 @@ public final class BackingProtection {
 
     private final RecordFile file;
     private final CoreDaemon core;
+    private final Records records;
 
     /** Why the last attempt to start a protection failed. */
     private volatile String problem = "";
@@ -47,9 +57,10 @@ public final class BackingProtection {
     private long retryAt = System.nanoTime();
     private boolean announced;
 
-    public BackingProtection(Exec exec, RecordFile file, CoreDaemon core, Path folder) {
+    public BackingProtection(Exec exec, RecordFile file, CoreDaemon core, Records records, Path folder) {
         this.file = file;
         this.core = core;
+        this.records = records;
         device = new DeviceLock(exec, folder);
         changes = new ChangeDetector(exec, file, folder);
     }
@@ -58,18 +69,29 @@ public final class BackingProtection {
      * Starts the device lock and the change watcher where they are missing, and checks the backing for outside changes.
      */
     public void refresh(Backing backing, Call call) throws HostException {
-        hold(backing, call);
+        busy = false;
+        execute(ProtectionRules.lock(file.need(), backing.isDevice() && !device.holds(backing.path())), backing, call);
         boolean open = core.running();
-        if (file.need().sync() != Sync.NEW) {
-            if (!open) {
-                changes.inspect(backing.path(), call);
-            } else if (busy || backing.hasWritableLoop()) {
-                changes.lowerTo(Trust.CHANGED);
-            } else if (!changes.isWatching() && changes.hasHistory()) {
-                changes.lowerTo(Trust.UNVERIFIED);
+        boolean used = open && (busy || backing.hasWritableLoop());
+        boolean unwatched = !changes.isWatching() && changes.hasHistory();
+        execute(ProtectionRules.check(file.need(), open, used, unwatched), backing, call);
+    }
+
+    public void onFault(Backing backing, Call call) throws HostException {
+        execute(ProtectionRules.onFault(file.need(), core.running()), backing, call);
+    }
+
+    private void execute(Decision<ProtectionRules.Step> decision, Backing backing, Call call) throws HostException {
+        records.execute(decision, step -> {
+            switch (step) {
+                case LOCK_DEVICE -> lock(backing, call);
+                case UNLOCK_DEVICE -> device.release(call);
+                case COMPARE_STAMP -> changes.inspect(backing.path(), call);
+                case MARK_CHANGED -> changes.lowerTo(Trust.CHANGED);
+                case MARK_UNVERIFIED -> changes.lowerTo(Trust.UNVERIFIED);
+                case WATCH -> watch(backing, call);
             }
-        }
-        watch(backing, call);
+        });
     }
 
     /** Whether the running daemon's backing needs a {@link #refresh}. Does not touch the disk. */
@@ -160,15 +182,10 @@ public final class BackingProtection {
         return reasons;
     }
 
-    private void hold(Backing backing, Call call) throws HostException {
-        busy = false;
-        if (backing.isDevice() && !device.holds(backing.path())) {
-            // Release the lock first, because it may already hold the same disk through another device node.
-            device.release(call);
-            busy = backing.isUsed();
-            if (!busy) {
-                attempt(() -> device.acquire(backing.path(), call));
-            }
+    private void lock(Backing backing, Call call) throws HostException {
+        busy = backing.isUsed();
+        if (!busy) {
+            attempt(() -> device.acquire(backing.path(), call));
         }
     }
 
@@ -204,16 +221,45 @@ public final class BackingProtection {
         changes.reset();
     }
 
-    void seal(Backing backing, Call call) throws HostException {
-        changes.seal(backing.path(), call);
+    /**
+     * Writes a marker file which says that a primary was equal to its replica when the system shut down. It contains the
+     * mirror's session ID. After the next boot, change tracking resumes for that session with an empty bitmap, so the two disks
+     * need no comparison. Call after the front end has stopped.
+     */
+    public void recordCleanShutdown(MirrorRecord record, Backing backing, Call call) throws HostException {
+        Path marker = file.sibling("clean");
+        Io.TERSE.run("cannot record the clean shutdown in " + marker, () -> {
+            try (FileChannel disk = FileChannel.open(backing.path())) {
+                disk.force(true);
+                changes.seal(backing.path(), call);
+                Durable.write(marker, session(record));
+            }
+        });
     }
 
-    public boolean holdsDevice(Path path) throws HostException {
-        return device.holds(path);
+    /**
+     * Removes that marker. Must be called before the volume can be written to again.
+     *
+     * @return whether the marker existed and still describes {@code record}
+     */
+    public boolean consumeCleanShutdown(MirrorRecord record) throws HostException {
+        Path marker = file.sibling("clean");
+        return Files.exists(marker)
+                && Io.TERSE.get("cannot remove " + marker, () -> {
+                    boolean matches = Arrays.equals(Files.readAllBytes(marker), session(record));
+                    Durable.delete(marker);
+                    return matches && RoleRules.mirrorsSynchronously(record);
+                });
     }
 
-    /** Unlocks the disk, so that it can be removed or erased. */
-    public void releaseDevice(Call call) throws HostException {
-        device.release(call);
+    private static byte[] session(MirrorRecord record) {
+        return record.session().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Releases the lock that an interrupted creation has left on this device. */
+    public void unlock(Path path, Call call) throws HostException {
+        if (device.holds(path)) {
+            device.release(call);
+        }
     }
 }

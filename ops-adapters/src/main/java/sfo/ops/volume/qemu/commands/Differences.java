@@ -128,9 +128,10 @@ public record Differences(Backing here, DiskErrors errors, Mirror.OtherSide ther
 
     private <T> FutureTask<T> start(Callable<T> work) {
         FutureTask<T> task = new FutureTask<>(work);
-        Thread thread = new Thread(task, "comparison of " + here.volume().name());
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform()
+                .daemon()
+                .name("comparison of " + here.volume().name())
+                .start(task);
         return task;
     }
 

@@ -2,17 +2,18 @@ package sfo.ops.volume.qemu.commands;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.engine.Decision;
-import sfo.ops.volume.engine.Executor;
 import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.fs.FileSystemFreeze;
@@ -25,9 +26,6 @@ import sfo.ops.volume.qemu.facts.RetryPause;
 import sfo.ops.volume.qemu.facts.VoteHold;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Command;
-import sfo.ops.volume.qemu.rules.CopyFacts;
-import sfo.ops.volume.qemu.rules.ResyncRules;
-import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
@@ -51,7 +49,7 @@ public record QemuHost(
         QemuDaemons daemons,
         Function<Volume, OlderCopy> older,
         SplitBrainCopies copies,
-        Resyncs resyncs) {
+        AtomicReference<Optional<Resync>> lastResync) {
     private static final Logger LOG = LoggerFactory.getLogger(QemuHost.class);
 
     public void execute(Decision<Command> decision, Call call) throws HostException {
@@ -65,7 +63,7 @@ public record QemuHost(
     public void execute(Decision<Command> decision, Volume volume, Mirror.OtherSide replica, Call call)
             throws HostException {
         try {
-            Executor.run(new Request(volume, replica, call), _ -> decision, observer.facts());
+            records.execute(decision, command -> run(command, decision.record(), volume, replica, call));
         } catch (Postponed e) {
             LOG.debug("Volume {} keeps waiting for its replica", volume.name());
         }
@@ -79,131 +77,108 @@ public record QemuHost(
         }
     }
 
-    private final class Request implements Executor.Host<CopyFacts, Command>, Resync.Ending {
-        private final Volume volume;
-        private final Mirror.OtherSide replica;
-        private final Call call;
-
-        Request(Volume volume, Mirror.OtherSide replica, Call call) {
-            this.volume = volume;
-            this.replica = replica;
-            this.call = call;
-        }
-
-        @Override
-        public CopyFacts facts() throws HostException {
-            return observer.facts();
-        }
-
-        @Override
-        public void save(MirrorRecord record) throws HostException {
-            records.save(record);
-        }
-
-        @Override
-        public void mark(Marker marker, boolean set) {
-            throw new IllegalStateException("the built-in mirror has no marker " + marker);
-        }
-
-        @Override
-        public void run(Command command, CopyFacts facts, MirrorRecord goal) throws HostException {
-            switch (command.kind()) {
-                case SAVE_SPLIT_BRAIN_COPY -> saveSplitBrainCopy(facts.record().of(volume));
-                case OPEN_EXPORT -> daemons.openExport(volume, command.argument(), call);
-                case CLOSE_EXPORT -> daemons.stopExport(call);
-                case FORGET_OUTSIDE_CHANGES -> protection.forgetChanges();
-                case FORGET_FRONT_END -> front.forget(call);
-                case STOP_OUTDATED_DAEMON -> daemons.stopOutdatedDaemon(call);
-                case RESUME_TRACKING -> daemons.resumeTracking(volume, command.argument(), call);
-                case SERVE -> daemons.serve(volume, call);
-                case STOP_SERVING -> core.stopExport(call);
-                case START_DAEMON -> daemons.startCore(volume, call);
-                case RESTART_FROZEN ->
-                    frozen.during(call, () -> {
-                        core.stopExport(call);
-                        daemons.serve(volume, call);
-                        return volume;
-                    });
-                case STOP_FRONT_END -> daemons.takeDown(call);
-                case ABORT_FRONT_END -> front.abort(call);
-                case STOP_DAEMONS -> daemons.end(call);
-                case RESTART_AS_REPLICA -> daemons.restartAsReplica(call);
-                case CUT_LINK -> link.cut(List.of(goal.target().orElseThrow()));
-                case CUT_OTHER_LINKS -> link.cutOthers();
-                case CUT_OTHER_LINKS_OR_WAIT -> {
-                    if (!link.cutOthers()) {
-                        throw new Postponed();
-                    }
+    /** @param goal the record that the decision leaves */
+    private void run(Command command, MirrorRecord goal, Volume volume, Mirror.OtherSide replica, Call call)
+            throws HostException {
+        switch (command.kind()) {
+            case SAVE_SPLIT_BRAIN_COPY -> saveSplitBrainCopy(volume, call);
+            case OPEN_EXPORT -> daemons.openExport(volume, command.argument(), call);
+            case CLOSE_EXPORT -> daemons.stopExport(call);
+            case FORGET_OUTSIDE_CHANGES -> protection.forgetChanges();
+            case FORGET_FRONT_END -> front.forget(call);
+            case STOP_OUTDATED_DAEMON -> daemons.stopOutdatedDaemon(call);
+            case RESUME_TRACKING -> daemons.resumeTracking(volume, command.argument(), call);
+            case SERVE -> daemons.serve(volume, call);
+            case STOP_SERVING -> core.stopExport(call);
+            case START_DAEMON -> daemons.startCore(volume, call);
+            case RESTART_FROZEN ->
+                frozen.during(call, () -> {
+                    core.stopExport(call);
+                    daemons.serve(volume, call);
+                    return volume;
+                });
+            case STOP_FRONT_END -> daemons.takeDown(call);
+            case ABORT_FRONT_END -> front.abort(call);
+            case STOP_DAEMONS -> daemons.end(call);
+            case RESTART_AS_REPLICA -> daemons.restartAsReplica(call);
+            case CUT_LINK -> link.cut(List.of(goal.target().orElseThrow()));
+            case CUT_OTHER_LINKS -> link.cutOthers();
+            case CUT_OTHER_LINKS_OR_WAIT -> {
+                if (!link.cutOthers()) {
+                    throw new Postponed();
                 }
-                case CONNECT -> link.open(volume, goal.target().orElseThrow(), call);
-                case ASK_REPLICA -> askReplica();
-                case DRAIN_MIRROR -> link.drain(volume, call);
-                case CANCEL_JOBS -> jobs.endJobs(call);
-                case END_LINK -> link.end(call);
-                case REPORT_CUT -> {
-                    if (vote.isHeld()) {
-                        vote.onCut();
-                    }
+            }
+            case CONNECT -> link.open(volume, goal.target().orElseThrow(), call);
+            case ASK_REPLICA -> askReplica(replica, call);
+            case DRAIN_MIRROR -> link.drain(volume, call);
+            case CANCEL_JOBS -> jobs.endJobs(call);
+            case END_LINK -> link.end(call);
+            case REPORT_CUT -> {
+                if (vote.isHeld()) {
+                    vote.onCut();
                 }
-                case REPORT_LINK_DOWN -> vote.onLink(true);
-                case REPORT_LINK_UP -> vote.onLink(false);
-                case RELEASE_VOTE_HOLD -> vote.release();
-                case ADD_BITMAP -> core.addBitmap(command.argument(), call);
-                case DROP_BITMAP -> core.dropBitmap(command.argument(), call);
-                case COPY_BITMAP -> core.copyBitmap(command.argument(), Bitmaps.DIFFERENT, call);
-                case START_MIRROR -> jobs.startMirror(false, volume.mode(), call);
-                case START_FULL_COPY -> jobs.startMirror(true, volume.mode(), call);
-                case START_DELTA -> startResync(goal, false);
-                case START_COMPARISON -> startResync(goal, true);
-                case STOP_RESYNC -> resyncs.stop(call);
-                case COUNT_FAILURE -> retries.onFailure(System.nanoTime());
-                case KEEP_OLDER_COPY -> older.apply(volume).begin(true, call);
-                case RESUME_OLDER_COPY -> older.apply(volume).begin(false, call);
-                case DROP_OLDER_COPY -> older.apply(volume).drop(call);
-                case RESTORE_OLDER_COPY -> older.apply(volume).restore(call);
             }
-        }
-
-        private void askReplica() throws HostException {
-            try {
-                replica.begins();
-            } catch (HostException e) {
-                core.dropRemote(call);
-                throw e;
-            }
-        }
-
-        private void saveSplitBrainCopy(MirrorRecord before) throws HostException {
-            copies.need(
-                    before,
-                    () -> SplitBrainCopy.begin(exec, local.backing(volume), local.keptFolder(volume), before, call),
-                    call);
-        }
-
-        private void startResync(MirrorRecord begun, boolean compares) {
-            var differences = new Differences(local.backing(volume), errors, replica);
-            resyncs.start(new Resync(exec, core, jobs, front, frozen, lock, this, begun, differences, compares));
-        }
-
-        @Override
-        public void finish(boolean equal, Call later) throws HostException {
-            execute(ResyncRules.finish(facts(), equal, observer.bitmaps(later)), later);
-        }
-
-        @Override
-        public void fail(String why, Call later) throws HostException {
-            observer.detail(why);
-            execute(ResyncRules.fail(facts()), later);
+            case REPORT_LINK_DOWN -> vote.onLink(true);
+            case REPORT_LINK_UP -> vote.onLink(false);
+            case RELEASE_VOTE_HOLD -> vote.release();
+            case ADD_BITMAP -> core.addBitmap(command.argument(), call);
+            case DROP_BITMAP -> core.dropBitmap(command.argument(), call);
+            case COPY_BITMAP -> core.copyBitmap(command.argument(), Bitmaps.DIFFERENT, call);
+            case START_MIRROR -> jobs.startMirror(false, volume.mode(), call);
+            case START_FULL_COPY -> jobs.startMirror(true, volume.mode(), call);
+            case START_DELTA -> startResync(goal, volume, replica, false);
+            case START_COMPARISON -> startResync(goal, volume, replica, true);
+            case STOP_RESYNC -> stopResync(call);
+            case COUNT_FAILURE -> retries.onFailure(System.nanoTime());
+            case KEEP_OLDER_COPY -> older.apply(volume).begin(true, call);
+            case RESUME_OLDER_COPY -> older.apply(volume).begin(false, call);
+            case DROP_OLDER_COPY -> older.apply(volume).drop(call);
+            case RESTORE_OLDER_COPY -> older.apply(volume).restore(call);
         }
     }
 
+    private void askReplica(Mirror.OtherSide replica, Call call) throws HostException {
+        try {
+            replica.begins();
+        } catch (HostException e) {
+            core.dropRemote(call);
+            throw e;
+        }
+    }
+
+    private void saveSplitBrainCopy(Volume volume, Call call) throws HostException {
+        MirrorRecord before = observer.facts().record().of(volume);
+        Backing backing = local.backing(volume);
+        copies.need(before, () -> SplitBrainCopy.begin(exec, backing, local.keptFolder(volume), before, call), call);
+    }
+
+    private void startResync(MirrorRecord begun, Volume volume, Mirror.OtherSide replica, boolean compares) {
+        var differences = new Differences(local.backing(volume), errors, replica);
+        var resync = new Resync(core, jobs, frozen, lock, observer, this::execute, begun, differences, compares);
+        lastResync.set(Optional.of(resync));
+        resync.start();
+    }
+
+    /** The replica stays inconsistent. */
+    private void stopResync(Call call) throws HostException {
+        Optional<Resync> last = lastResync.get();
+        if (last.isPresent()) {
+            last.get().stop(call);
+            lastResync.set(Optional.empty());
+        }
+    }
+
+    private Optional<Resync> runningResync() {
+        return lastResync.get().filter(Resync::underWay);
+    }
+
     public boolean isResyncing() {
-        return resyncs.underWay().isPresent();
+        return runningResync().isPresent();
     }
 
     /** The progress in state SYNCING: that of the comparison or delta if either is running, and otherwise of the full copy. */
     public Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
-        Optional<ResyncProgress> own = resyncs.underWay().map(Resync::progress);
+        Optional<ResyncProgress> own = runningResync().map(Resync::progress);
         return own.isPresent() ? own : jobs.mirrorProgress(call);
     }
 
@@ -213,7 +188,7 @@ public record QemuHost(
 
     /** Ends this agent's background work. The daemons and their jobs keep running. Needs no lock. */
     public void release() {
-        resyncs.underWay().ifPresent(Resync::abandon);
+        runningResync().ifPresent(Resync::abandon);
         copies.stop();
     }
 }

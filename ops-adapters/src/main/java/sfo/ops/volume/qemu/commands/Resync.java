@@ -6,16 +6,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Comparison.Screen;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
-import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
+import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.Command;
 import sfo.ops.volume.qemu.rules.Job;
 import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.state.MirrorRecord;
@@ -27,7 +28,7 @@ import sfo.protocol.model.Volume;
  * system is frozen briefly for the last part. Correctness does not depend on the freeze: the dirty bitmap must confirm
  * that no write was missed. If it does not, the whole volume is copied.
  */
-final class Resync {
+public final class Resync {
     private static final Logger LOG = LoggerFactory.getLogger(Resync.class);
 
     /**
@@ -43,14 +44,14 @@ final class Resync {
     private static final int LAST_ROUNDS = 10;
 
     private static final long ABANDON_MILLIS = 5_000;
+    private static final Poll POLL = Poll.every(Duration.ofMillis(2));
 
-    private final Exec exec;
     private final String name;
     private final CoreDaemon core;
     private final MirrorJobs jobs;
-    private final FrontEnd front;
     private final FileSystemFreeze frozen;
     private final VolumeLock lock;
+    private final QemuObserver observer;
     private final Ending ending;
     private final MirrorRecord begun;
     private final Differences differences;
@@ -66,31 +67,27 @@ final class Resync {
      *     {@link Bitmaps#DIFFERENT}
      */
     Resync(
-            Exec exec,
             CoreDaemon core,
             MirrorJobs jobs,
-            FrontEnd front,
             FileSystemFreeze frozen,
             VolumeLock lock,
+            QemuObserver observer,
             Ending ending,
             MirrorRecord begun,
             Differences differences,
             boolean compares) {
-        this.exec = exec;
         this.name = begun.group() + "/" + begun.volume().name();
         this.core = core;
         this.jobs = jobs;
-        this.front = front;
         this.frozen = frozen;
         this.lock = lock;
+        this.observer = observer;
         this.ending = ending;
-
         this.begun = begun;
         this.differences = differences;
         this.compares = compares;
         this.progress = compares ? ResyncProgress.comparing(0, begun.volume().bytes()) : ResyncProgress.copying(0, 0);
-        this.thread = new Thread(this::run, "resync " + name);
-        thread.setDaemon(true);
+        this.thread = Thread.ofPlatform().daemon().name("resync " + name).unstarted(this::run);
     }
 
     void start() {
@@ -132,7 +129,7 @@ final class Resync {
         Call call = Call.within(LIMIT);
         try {
             boolean equal = copy(call);
-            locked(() -> ending.finish(equal, call));
+            locked(() -> ending.execute(ResyncRules.finish(observer.facts(), equal, observer.bitmaps(call)), call));
         } catch (HostException e) {
             fail(e);
         }
@@ -157,11 +154,7 @@ final class Resync {
                 jobs.endJobs(call);
                 copyDirty(false, call);
                 jobs.startMirror(false, begun.volume().mode(), call);
-                Poll.every(Duration.ofMillis(2))
-                        .until(
-                                call,
-                                "starting the mirror of " + name,
-                                () -> jobs.mirror(call) != Job.COPYING || stopped);
+                POLL.until(call, "starting the mirror of " + name, () -> jobs.mirror(call) != Job.COPYING || stopped);
                 if (jobs.mirror(call) != Job.READY) {
                     throw new HostException("the mirror failed immediately after starting");
                 }
@@ -198,7 +191,7 @@ final class Resync {
         if (!compares && begun.volume().fileSystem() == Volume.FileSystem.BTRFS && left(call) > 0) {
             differences.screen(
                     differences.there().screen(begun.since())::repair,
-                    core.marked(Bitmaps.DIFFERENT, begun.volume().bytes(), front.socket(), exec, call),
+                    core.marked(Bitmaps.DIFFERENT, begun.volume().bytes(), call),
                     () -> stopped);
         }
     }
@@ -219,7 +212,7 @@ final class Resync {
                         progress = ResyncProgress.comparing(end, all);
                         if (!differ.isEmpty()) {
                             differences.screen(screen, differ, () -> stopped);
-                            core.mark(Bitmaps.DIFFERENT, differ, all, front.socket(), exec, call);
+                            core.mark(Bitmaps.DIFFERENT, differ, all, call);
                         }
                         screened[0] = end;
                         found[0] += differ.stream().mapToLong(Range::bytes).sum();
@@ -268,17 +261,18 @@ final class Resync {
         LOG.warn("Resync of {} failed: {}", name, why.getMessage());
         Call call = Call.within(Duration.ofSeconds(10));
         try {
-            locked(() -> ending.fail(String.valueOf(why.getMessage()), call));
+            locked(() -> {
+                observer.detail(String.valueOf(why.getMessage()));
+                ending.execute(ResyncRules.fail(observer.facts()), call);
+            });
         } catch (HostException e) {
             LOG.warn("Cannot clean up after the failed resync of {}: {}", name, e.getMessage());
         }
     }
 
-    /** Called with the volume locked. */
+    /** Runs the decision that ends the resync. */
     interface Ending {
-        void finish(boolean equal, Call call) throws HostException;
-
-        void fail(String why, Call call) throws HostException;
+        void execute(Decision<Command> decision, Call call) throws HostException;
     }
 
     /**

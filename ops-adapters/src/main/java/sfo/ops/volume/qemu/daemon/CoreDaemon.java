@@ -153,6 +153,11 @@ public final class CoreDaemon extends StorageDaemon {
         exportChecked = true;
     }
 
+    /** The NBD socket of the primary's daemon in this directory. */
+    static Path socket(Path folder) {
+        return folder.resolve("nbd");
+    }
+
     /** Exports the volume to the front end over a Unix socket. */
     public void exportUnix(Path socket, Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "unix", "data", Map.of("path", socket.toString()));
@@ -340,10 +345,8 @@ public final class CoreDaemon extends StorageDaemon {
      * merged.
      *
      * @param all the volume's size in bytes
-     * @param socket the daemon's NBD socket
      */
-    public void mark(String bitmap, List<Range> ranges, long all, Path socket, Exec exec, Call call)
-            throws HostException {
+    public void mark(String bitmap, List<Range> ranges, long all, Call call) throws HostException {
         dropExported(MARKS, call); // A killed agent may have left the export and its node.
         try {
             addNode("null-co", MARKS, Map.of("size", all), call);
@@ -353,7 +356,7 @@ public final class CoreDaemon extends StorageDaemon {
             ranges.forEach(range -> writes.append("write -q -z " + range.at() + " " + range.bytes() + "\n"));
             exec.need(
                     call,
-                    List.of("qemu-io", "-f", "raw", "nbd+unix:///" + MARKS + "?socket=" + socket),
+                    List.of("qemu-io", "-f", "raw", "nbd+unix:///" + MARKS + "?socket=" + socket(folder)),
                     writes + "quit\n");
             long meant = ranges.stream().mapToLong(Range::bytes).sum();
             long marked = bitmaps(MARKS, call).getOrDefault(MARKS, 0L);
@@ -370,7 +373,7 @@ public final class CoreDaemon extends StorageDaemon {
      * The pieces that the bitmap marks. QMP cannot list a bitmap, so a copy of it is exported over NBD.
      * qemu-img shows the marked parts as holes.
      */
-    public List<Range> marked(String bitmap, long all, Path socket, Exec exec, Call call) throws HostException {
+    public List<Range> marked(String bitmap, long all, Call call) throws HostException {
         dropExported(MARKS, call);
         try {
             addNode("null-co", MARKS, Map.of("size", all), call);
@@ -380,8 +383,8 @@ public final class CoreDaemon extends StorageDaemon {
                     Map.of("node", MARKS, "name", MARKS, "granularity", Mirror.PIECE, "disabled", true));
             execute(call, "block-dirty-bitmap-merge", merge(MARKS, MARKS, NODE, bitmap));
             addExport("nbd", MARKS, MARKS, Map.of("name", MARKS, "bitmaps", List.of(MARKS)), call);
-            String image = "driver=nbd,server.type=unix,server.path=" + StorageDaemon.escaped(socket) + ",export="
-                    + MARKS + ",x-dirty-bitmap=qemu:dirty-bitmap:" + MARKS;
+            String image = "driver=nbd,server.type=unix,server.path=" + escaped(socket(folder)) + ",export=" + MARKS
+                    + ",x-dirty-bitmap=qemu:dirty-bitmap:" + MARKS;
             List<Range> ranges = new ArrayList<>();
             for (long at = 0; at < all; at += LISTED_AT_ONCE) {
                 String start = "--start-offset=" + at;

@@ -50,7 +50,7 @@ public final class FrontEnd {
 
     /** The core daemon's NBD socket. */
     public Path socket() {
-        return folder.resolve("nbd");
+        return CoreDaemon.socket(folder);
     }
 
     /** The device or file that exposes the volume. */

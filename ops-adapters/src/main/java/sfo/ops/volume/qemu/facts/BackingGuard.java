@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -29,7 +30,12 @@ import sfo.protocol.model.Volume;
  * volume locked.
  */
 public record BackingGuard(
-        Exec exec, RecordFile file, CoreDaemon core, Path folder, FailedDisk failedDisk, Backing backing) {
+        Exec exec,
+        RecordFile file,
+        CoreDaemon core,
+        Path folder,
+        AtomicReference<Optional<DiskProbe>> failedDisk,
+        Backing backing) {
 
     /** Throws if the backing holds data. */
     public void needEmpty(Call call) throws HostException {
@@ -40,12 +46,12 @@ public record BackingGuard(
             found = "the file already exists";
         }
         if (!found.isEmpty()) {
-            throw new HostException(path() + " is not empty (" + found + "); to erase it, add --wipe;"
+            throw new HostException(backing.path() + " is not empty (" + found + "); to erase it, add --wipe;"
                     + " to create a volume from its data, add --keep-data on the appliance that has the data");
         }
         Optional<String> data = backing.isDevice() ? new DiskSamples(backing).data(call) : Optional.empty();
         if (data.isPresent()) {
-            throw new HostException(path() + " is not empty (" + data.get() + "); to erase it, add --wipe");
+            throw new HostException(backing.path() + " is not empty (" + data.get() + "); to erase it, add --wipe");
         }
     }
 
@@ -93,7 +99,7 @@ public record BackingGuard(
             BackingIdentity expected = recorded();
             BackingIdentity found = BackingIdentity.of(exec, backing, call);
             if (!expected.matches(found, sync != Sync.NEW)) {
-                throw new HostException(path() + " is not the disk of volume " + file.volume + ": expected "
+                throw new HostException(backing.path() + " is not the disk of volume " + file.volume + ": expected "
                         + expected.describe() + ", found " + found.describe()
                         + (!found.content().isEmpty() && expected.content().equals(found.content())
                                 ? ". If it is an up-to-date copy, remove " + identityFile()
@@ -114,10 +120,10 @@ public record BackingGuard(
             Optional<String> data = new DiskSamples(backing).data(call);
             if (data.isPresent()) {
                 throw new HostException(
-                        path() + " was blank when it was given to volume " + file.volume + ", but now holds "
+                        backing.path() + " was blank when it was given to volume " + file.volume + ", but now holds "
                                 + data.get()
                                 + ". Check the path with lsblk. To erase the disk, run: blkdiscard --force --zeroout "
-                                + path());
+                                + backing.path());
             }
         }
     }
@@ -133,7 +139,7 @@ public record BackingGuard(
                         && FileSystems.hasStateDirectory(
                                 exec, backing.path(), volume.fileSystem(), folder.resolve("probe"), call);
         if (!ours) {
-            throw new HostException(path() + " is not the disk of volume " + file.volume + ": it holds "
+            throw new HostException(backing.path() + " is not the disk of volume " + file.volume + ": it holds "
                     + found.describe() + ", which no agent created");
         }
     }
@@ -164,14 +170,14 @@ public record BackingGuard(
     private void needPresent() throws HostException {
         if (!Files.exists(backing.path())) {
             throw new HostException(
-                    "the backing storage of volume " + file.volume + ", " + path() + ", does not exist");
+                    "the backing storage of volume " + file.volume + ", " + backing.path() + ", does not exist");
         }
         backing.needLargeEnough();
     }
 
     private void needOpenByDaemon() throws HostException {
         if (!isOpenByDaemon() && core.running()) {
-            throw new HostException(path() + " is no longer the disk that volume " + file.volume + " has open");
+            throw new HostException(backing.path() + " is no longer the disk that volume " + file.volume + " has open");
         }
     }
 
@@ -208,9 +214,5 @@ public record BackingGuard(
 
     private Path identityFile() {
         return file.sibling("identity");
-    }
-
-    private String path() {
-        return backing.path().toString();
     }
 }

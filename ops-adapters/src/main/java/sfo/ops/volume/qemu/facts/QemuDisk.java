@@ -3,6 +3,7 @@ package sfo.ops.volume.qemu.facts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -20,7 +21,11 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.Volume;
 
-/** One volume's backing, and the errors that it has had. */
+/**
+ * One volume's backing, and the errors that it has had.
+ *
+ * @param failedDisk the disk whose failure caused the volume to be cut off, until it responds again
+ */
 public record QemuDisk(
         Exec exec,
         Backings backings,
@@ -31,7 +36,11 @@ public record QemuDisk(
         FrontEnd front,
         FailedRequests failedRequests,
         DiskErrors errors,
-        FailedDisk failedDisk) {
+        AtomicReference<Optional<DiskProbe>> failedDisk) {
+
+    public String appliance() {
+        return backings.appliance();
+    }
 
     public Backing backing(Volume volume) {
         return backings.backing(file.group, volume);
@@ -80,22 +89,20 @@ public record QemuDisk(
     public void collectErrors(Volume volume, Call call) throws HostException {
         // Synchronize with the mirror's own probe, so that a diagnosis cannot miss an error that is being recorded.
         synchronized (failedRequests) {
-            recordFailedRequests(volume, probe(volume), call);
+            DiskProbe disk = probe(volume);
+            MirrorRecord record = file.need();
+            boolean byKernel = record.role() == Role.PRIMARY && !fuse.running() && front.running();
+            List<FailedRequests.Request> failed = failedRequests.take(
+                    disk.path(), volume.bytes(), core.pid(), byKernel ? Optional.of(front.disk()) : Optional.empty());
+            if (failed.isEmpty()
+                    || inspectOpenDisk(disk).isPresent()
+                    || reservation(record.volume()).isExhausted(call)) {
+                return;
+            }
+            Failure write = record.role() == Role.SECONDARY ? Failure.REPLICA_WRITE : Failure.WRITE;
+            failed.forEach(
+                    request -> errors.record(disk.path(), request.write() ? write : Failure.READ, request.cause()));
         }
-    }
-
-    private void recordFailedRequests(Volume volume, DiskProbe disk, Call call) throws HostException {
-        MirrorRecord record = file.need();
-        boolean byKernel = record.role() == Role.PRIMARY && !fuse.running() && front.running();
-        List<FailedRequests.Request> failed = failedRequests.take(
-                disk.path(), volume.bytes(), core.pid(), byKernel ? Optional.of(front.disk()) : Optional.empty());
-        if (failed.isEmpty()
-                || inspectOpenDisk(disk).isPresent()
-                || reservation(record.volume()).isExhausted(call)) {
-            return;
-        }
-        Failure write = record.role() == Role.SECONDARY ? Failure.REPLICA_WRITE : Failure.WRITE;
-        failed.forEach(request -> errors.record(disk.path(), request.write() ? write : Failure.READ, request.cause()));
     }
 
     /**

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -31,6 +32,9 @@ public final class QemuObserver {
     /** The interval between probes. */
     public static final Duration TICK = Duration.ofSeconds(1);
 
+    /** A healthy mirror gets a full examination once in this many probes. */
+    private static final int PROBES_PER_EXAMINATION = 5;
+
     private static final String BOOT = RecordStamps.boot();
 
     /** The mirror's connection: a socket of the core daemon. */
@@ -54,6 +58,7 @@ public final class QemuObserver {
     private final Consumer<Duration> lookAfter;
 
     private @Nullable Link link;
+    private int looks;
     private boolean linked;
     private boolean connected;
     private volatile boolean waitsForReplica;
@@ -87,9 +92,16 @@ public final class QemuObserver {
         return new Bitmaps(core.bitmaps(call));
     }
 
-    /** Checks the last known connection, assuming that the daemon is running. */
-    public boolean stillConnected() throws HostException {
-        if (link == null) {
+    /**
+     * Whether a probe may skip the full examination. Job changes and the daemon's exit arrive as events, so most probes of a
+     * healthy mirror check only the last known connection.
+     */
+    public boolean seemsHealthy() throws HostException {
+        if (file.record().filter(now -> now.sync() == Sync.REPLICATING).isEmpty()
+                || vote.needsLook()
+                || !core.isMonitored()
+                || ++looks % PROBES_PER_EXAMINATION == 0
+                || link == null) {
             return false;
         }
         try {
@@ -101,17 +113,17 @@ public final class QemuObserver {
                 // Force a full examination, because this check cannot detect a stalled replica.
                 return false;
             }
-            Optional<Duration> silence = tcp.flatMap(Native.Tcp::silence);
-            if (silence.isPresent()) {
-                alive(Instant.now().minus(silence.get()));
-            }
-            return hears(silence);
+            return hears(tcp.flatMap(Native.Tcp::silence));
         } catch (IOException e) {
             return false; // The full examination reports the cause.
         }
     }
 
-    private static boolean hears(Optional<Duration> silence) {
+    /** Notes when the peer was last heard, and returns whether that was recently. */
+    private boolean hears(Optional<Duration> silence) throws HostException {
+        if (silence.isPresent()) {
+            alive(Instant.now().minus(silence.get()));
+        }
         return silence.filter(s -> s.compareTo(Timings.REPLICA_TIMEOUT) < 0).isPresent();
     }
 
@@ -122,17 +134,8 @@ public final class QemuObserver {
 
     /** Notes whether the link is established, without the lock and without asking the daemon. */
     public void noteLink() throws HostException {
-        OptionalLong pid = core.pid();
-        try {
-            if (pid.isPresent()
-                    && Native.boundSilence(pid.getAsLong(), Timings.PRIMARY_TIMEOUT).stream()
-                            .anyMatch(socket -> socket.silence().isPresent())) {
-                evidence.onLinkSeen(System.nanoTime());
-            }
-        } catch (IOException e) {
-            if (core.running()) {
-                throw new HostException("cannot inspect the link of volume " + file.volume + ": " + e.getMessage(), e);
-            }
+        if (findLink().isPresent()) {
+            evidence.onLinkSeen(System.nanoTime());
         }
     }
 
@@ -141,7 +144,7 @@ public final class QemuObserver {
      * safe to give up on a replica before the connection times out.
      */
     public boolean isUnanswered() {
-        Duration silence = Optional.ofNullable(link)
+        Duration silence = connection()
                 .map(Link::tcp)
                 .filter(Native.Tcp::unanswered)
                 .flatMap(Native.Tcp::silence)
@@ -167,27 +170,20 @@ public final class QemuObserver {
         }
     }
 
-    /** How long the mirror's connection has been silent; empty if there is none. Also sets its TCP timeout. */
-    private Optional<Duration> silence() throws HostException {
-        link = null;
+    /** The daemon's connection that has been silent for the shortest time. Also sets the TCP timeouts. */
+    private Optional<Link> findLink() throws HostException {
         OptionalLong pid = core.pid();
         if (pid.isEmpty()) {
             return Optional.empty();
         }
         try {
-            Duration least = null;
-            for (Native.Tcp socket : Native.boundSilence(pid.getAsLong(), Timings.PRIMARY_TIMEOUT)) {
-                Duration silence = socket.silence().orElse(null);
-                if (silence != null && (least == null || silence.compareTo(least) < 0)) {
-                    least = silence;
-                    link = new Link(pid.getAsLong(), socket);
-                }
-            }
-            return Optional.ofNullable(least);
+            return Native.boundSilence(pid.getAsLong(), Timings.PRIMARY_TIMEOUT).stream()
+                    .filter(socket -> socket.silence().isPresent())
+                    .min(Comparator.comparing(socket -> socket.silence().orElseThrow()))
+                    .map(socket -> new Link(pid.getAsLong(), socket));
         } catch (IOException e) {
             if (core.running()) {
-                throw new HostException(
-                        "cannot inspect the connections of process " + pid.getAsLong() + ": " + e.getMessage(), e);
+                throw new HostException("cannot inspect the link of volume " + file.volume + ": " + e.getMessage(), e);
             }
             return Optional.empty();
         }
@@ -227,11 +223,10 @@ public final class QemuObserver {
 
     /** Probes the connection. Returns whether the peer has been heard recently. */
     public boolean probe() throws HostException {
-        Optional<Duration> silence = silence();
+        link = null; // It stays unknown if the search fails.
+        link = findLink().orElse(null);
+        Optional<Duration> silence = connection().flatMap(found -> found.tcp().silence());
         connected = silence.isPresent();
-        if (silence.isPresent()) {
-            alive(Instant.now().minus(silence.get()));
-        }
         return hears(silence);
     }
 

@@ -46,17 +46,12 @@ public record Reservation(Exec exec, Backing backing, Path marker) {
                         FILE_SYSTEMS.contains(store.type()) && left >= Math.max(LEAST_LEFT, store.getTotalSpace() / 10);
             }
             String bytes = Long.toString(backing.volume().bytes());
+            String path = backing.path().toString();
             if (possible
-                    && exec.run(
-                                    call,
-                                    "fallocate",
-                                    "--length",
-                                    bytes,
-                                    "--",
-                                    backing.path().toString())
+                    && exec.run(call, "fallocate", "--length", bytes, "--", path)
                             .ok()) {
                 // Drop the file's cached pages, because they make unwritten blocks look like data.
-                exec.need(call, Bundled.DISK_IO.path(), "forget", backing.path().toString());
+                exec.need(call, Bundled.DISK_IO.path(), "forget", path);
                 Durable.write(marker, new byte[0]);
             } else {
                 forget();

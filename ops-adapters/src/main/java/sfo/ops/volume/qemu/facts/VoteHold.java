@@ -1,6 +1,5 @@
 package sfo.ops.volume.qemu.facts;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,12 +63,8 @@ public final class VoteHold {
             release();
             return false;
         }
-        try {
-            Files.write(promise, new byte[0]);
-            return true;
-        } catch (IOException e) {
-            throw new HostException("cannot write " + promise + ": " + e.getMessage(), e);
-        }
+        Io.TERSE.run("cannot write " + promise, () -> Files.write(promise, new byte[0]));
+        return true;
     }
 
     /**

@@ -1,10 +1,7 @@
 package sfo.ops.volume.qemu.rules;
 
 import java.time.Instant;
-import java.util.Set;
 import sfo.ops.volume.engine.Decision;
-import sfo.ops.volume.engine.VolumeFacts;
-import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -19,16 +16,9 @@ import sfo.protocol.model.Volume;
  * @param connected whether the last probe found a connection to the peer
  */
 public record CopyFacts(
-        MirrorRecord record, Instant now, String boot, Instant lastAlive, boolean daemonRuns, boolean connected)
-        implements VolumeFacts<CopyFacts, Command> {
-    @Override
-    public Set<Marker> markers() {
-        return Set.of();
-    }
-
-    @Override
-    public CopyFacts withStored(MirrorRecord next, Set<Marker> markers) {
-        return new CopyFacts(next, now, boot, lastAlive, daemonRuns, connected);
+        MirrorRecord record, Instant now, String boot, Instant lastAlive, boolean daemonRuns, boolean connected) {
+    Decision<Command> keep() {
+        return StoredRecord.unchanged(record);
     }
 
     Decision<Command> store(MirrorRecord next) {

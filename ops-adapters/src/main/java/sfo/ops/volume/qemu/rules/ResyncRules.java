@@ -68,23 +68,23 @@ public final class ResyncRules {
                 && facts.record().sync() != Sync.SOLO;
     }
 
-    /** Why the primary cannot connect to the target, if it cannot. */
-    public static Optional<String> refusal(CopyFacts facts, Request request) {
+    /** Refuses a target to which the primary cannot connect. */
+    public static Decision<Command> admit(CopyFacts facts, Request request) {
         MirrorRecord record = facts.record();
         if (!facts.isRunningPrimary()) {
-            return Optional.of(
+            return facts.refuse(
                     facts.volume() + " is not primary on this appliance, so it cannot be mirrored from here");
         }
         if (record.sync() == Sync.BLOCKED) {
-            return Optional.of(PrimaryRules.waiting(facts)
+            return facts.refuse(PrimaryRules.waiting(facts)
                     + "; the volume cannot be mirrored to another replica until they are delivered (policy BLOCK)");
         }
         if (record.target().equals(Optional.of(request.target()))
                 && request.volume().onLinkLoss() == Volume.LinkLoss.BLOCK) {
-            return Optional.of(facts.volume() + " has been standalone since " + record.since() + ", and "
+            return facts.refuse(facts.volume() + " has been standalone since " + record.since() + ", and "
                     + request.target().host() + " still offers the previous export; close that target, then reopen it");
         }
-        return Optional.empty();
+        return facts.keep();
     }
 
     /** Starts a new link. Nothing is copied before the replica has recorded that it is inconsistent. */

@@ -149,4 +149,11 @@ public final class RoleRules {
     public static Decision<Command> shutDown(CopyFacts facts) {
         return facts.keep().runIf(facts.isRunningPrimary(), STOP_FRONT_END);
     }
+
+    /** Whether this is a primary whose replica has every acknowledged write. */
+    public static boolean mirrorsSynchronously(MirrorRecord record) {
+        return record.role() == Role.PRIMARY
+                && record.sync() == Sync.REPLICATING
+                && record.volume().mode() == Volume.Mode.SYNCHRONOUS;
+    }
 }
