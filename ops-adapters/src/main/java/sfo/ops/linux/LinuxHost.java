@@ -99,6 +99,7 @@ import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.QemuMirror;
+import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.sendreceive.SnapshotMirror;
 import sfo.ops.volume.shared.SharedDisk;
 import sfo.protocol.control.ConnectedClient;
@@ -448,7 +449,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         ofVolumes.put(Volume.DRBD_PLUGIN, DrbdMirror.lacks());
         ofVolumes.put(Volume.RESERVATIONS_PLUGIN, SharedDisk.reservationLacks());
         ofVolumes.put(Volume.SESSIONS_PLUGIN, SharedDisk.sessionLacks());
-        ofVolumes.put(Volume.NBD_PLUGIN, QemuMirror.nbdLacks());
+        ofVolumes.put(Volume.NBD_PLUGIN, FrontEndNeeds.nbdLacks());
         ofVolumes.forEach((name, lacking) -> all.add(Lack.plugin(name, "volume", lacking)));
         return all;
     }

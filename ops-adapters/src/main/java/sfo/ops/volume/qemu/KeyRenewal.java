@@ -53,12 +53,12 @@ record KeyRenewal(
         }
         try {
             if (renew(record, Call.within(LIMIT))) {
-                LOG.info("The mirror of {}/{} now uses the renewed certificate", file.group, file.volume);
+                LOG.info("The mirror of {} now uses the renewed certificate", file);
             }
         } catch (HostException e) {
             String why = String.valueOf(e.getMessage());
             if (last == null || !last.why().equals(why)) {
-                LOG.warn("The mirror of {}/{} still uses the previous certificate: {}", file.group, file.volume, why);
+                LOG.warn("The mirror of {} still uses the previous certificate: {}", file, why);
             }
             lastFailure.set(new Failure(System.nanoTime(), why));
         }
@@ -112,13 +112,12 @@ record KeyRenewal(
             return Optional.empty();
         }
         Instant expiry = keys.heldExpiry(endpoint(file.need()));
-        String volume = file.group + "/" + file.volume;
         return Instant.now().plus(NOTICE).isBefore(expiry)
                 ? Optional.empty()
                 : Optional.of(ReasonCode.CERTIFICATE_EXPIRING.warns(
-                        "the mirror of " + volume + " on " + appliance
+                        "the mirror of " + file + " on " + appliance
                                 + " still uses a certificate that is valid until " + expiry
                                 + ", and cannot reconnect after that: " + failure.why(),
-                        "run: sfo cdp resync " + volume));
+                        "run: sfo cdp resync " + file));
     }
 }

@@ -12,6 +12,7 @@ import sfo.ops.api.Io;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.Comparison;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.engine.Decision;
@@ -22,7 +23,9 @@ import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.rules.SnapshotRules;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Volume;
@@ -35,6 +38,7 @@ record QemuCopies(
         CoreDaemon core,
         FrontEnd front,
         FileSystemFreeze frozen,
+        QemuDisk local,
         Records records) {
     /**
      * The largest size that is safe for a sparse file. A file on ext4 is limited to between 2 and 16 TiB, depending on
@@ -47,7 +51,8 @@ record QemuCopies(
      *
      * @param served whether the volume is served here. Its file system is then frozen while the copy is taken
      */
-    PointInTimeCopy pointInTime(Backing backing, boolean served, Path scratch, Path run) {
+    PointInTimeCopy pointInTime(Volume volume, boolean served, Path scratch, Path run) {
+        Backing backing = local.backing(volume);
         var daemon = new StorageDaemon(exec, run, "copy", _ -> {});
         Path instant = run.resolve("instant");
         return new PointInTimeCopy() {
@@ -144,16 +149,28 @@ record QemuCopies(
         exec.need(call, "qemu-img", "create", "-q", "-f", "qcow2", image.toString(), size);
     }
 
+    Path disk() {
+        return front.disk();
+    }
+
+    Comparison.LocalCopy localCopy(Volume volume) {
+        return new Comparison.LocalCopy(local.backing(volume), front.disk(), frozen, file);
+    }
+
+    Optional<Snapshots> images() throws HostException {
+        return file.record()
+                .map(MirrorRecord::volume)
+                .map(it -> new SnapshotImages(file.group, it, local.keptFolder(it), source(local.backing(it))));
+    }
+
     /** Clones the backing file if its file system supports reflinks, and otherwise copies the volume through the daemon. */
-    SnapshotImages.Source images(Backing backing) {
+    private SnapshotImages.Source source(Backing backing) {
         return new SnapshotImages.Source() {
             @Override
             public void copyTo(Backing image, Call call) throws HostException {
-                List<String> clone = List.of(
-                        "cp",
-                        "--reflink=always",
-                        backing.path().toString(),
-                        image.path().toString());
+                String from = backing.path().toString();
+                List<String> clone =
+                        List.of("cp", "--reflink=always", from, image.path().toString());
                 if (backing.isDevice()
                         || !frozen.during(call, () -> exec.run(call, clone, "").ok())) {
                     copy(backing.volume(), image, call);

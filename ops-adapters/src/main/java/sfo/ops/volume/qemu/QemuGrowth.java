@@ -15,7 +15,6 @@ import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.qemu.provisioning.Provisioning;
 import sfo.ops.volume.qemu.rules.GrowthRules;
-import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Claim;
@@ -95,8 +94,7 @@ record QemuGrowth(
             operations.disconnect(true, call);
             host.execute(GrowthRules.restart(observer.facts(), volume, before.session()), call);
             Target target = replica.reopen(before.session());
-            operations.connect(
-                    new ResyncRules.Request(volume, before.claim(), target, true), Mirror.OtherSide.EQUAL, call);
+            operations.connect(volume, before.claim(), target, true, Mirror.OtherSide.EQUAL, call);
             while (file.need().sync() == Sync.SYNCING) {
                 call.check("restarting the mirror of " + file.volume);
                 inspection.examine(call);

@@ -236,7 +236,7 @@ record QemuHealth(
         try {
             lock.tryRun(200, () -> inspection.examine(Call.within(ANSWER)));
         } catch (HostException e) {
-            LOG.info("{}/{} is cut off without a last answer: {}", file.group, file.volume, e.getMessage());
+            LOG.info("{} is cut off without a last answer: {}", file, e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new HostException("the agent is stopping", e);

@@ -18,7 +18,7 @@ import sfo.ops.volume.qemu.daemon.MirrorJobs;
 import sfo.ops.volume.qemu.facts.LinkEvidence;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
-import sfo.ops.volume.qemu.facts.RetryPause;
+import sfo.ops.volume.qemu.facts.StallWatch;
 import sfo.ops.volume.qemu.facts.VoteHold;
 import sfo.ops.volume.qemu.facts.WriteHold;
 import sfo.ops.volume.qemu.rules.Bitmaps;
@@ -47,7 +47,7 @@ record QemuInspection(
         FrontEnd front,
         VoteHold vote,
         WriteHold hold,
-        RetryPause retries,
+        StallWatch stalls,
         LinkEvidence evidence,
         QemuDisk local,
         QemuObserver observer,
@@ -90,7 +90,7 @@ record QemuInspection(
         Job job = jobs.mirror(call);
         CopyFacts facts = observer.facts();
         if (facts.mirrors()) {
-            retries.reset();
+            stalls.forgetFailures();
         } else if (facts.record().sync() == Sync.SYNCING) {
             jobs.pace(job, call);
         }
@@ -101,8 +101,15 @@ record QemuInspection(
                 voted && up && facts.mirrors() && observer.isUnanswered(),
                 job,
                 voted ? PrimaryRules.Hold.VOTE : timed ? PrimaryRules.Hold.TIMED : PrimaryRules.Hold.NONE,
-                PrimaryRules.needsBitmaps(facts, job) ? observer.bitmaps(call) : Bitmaps.UNKNOWN);
+                PrimaryRules.needsBitmaps(facts, job) ? core.bitmaps(call) : Bitmaps.UNKNOWN);
         host.execute(PrimaryRules.observe(facts, seen), call);
+    }
+
+    Optional<Target> mirrorsTo(Call call) throws HostException {
+        examine(call);
+        return file.record()
+                .filter(now -> now.role() == Role.PRIMARY && now.sync() == Sync.REPLICATING)
+                .flatMap(MirrorRecord::target);
     }
 
     MirrorState state(Volume volume, Call call) throws HostException {
@@ -150,12 +157,8 @@ record QemuInspection(
             return record.state(Role.PRIMARY, Sync.FAILED, 0, trouble.isEmpty() ? down : trouble);
         }
         if (vote.isLost()) {
-            return record.in(Sync.BLOCKED, file.lastAlive(record))
-                    .state(
-                            Role.PRIMARY,
-                            Sync.BLOCKED,
-                            0,
-                            "the replica is lost; writes are held until a majority has recorded that");
+            String held = "the replica is lost; writes are held until a majority has recorded that";
+            return record.in(Sync.BLOCKED, file.lastAlive(record)).state(Role.PRIMARY, Sync.BLOCKED, 0, held);
         }
         String detail = record.target()
                 .map(target -> (record.sync() == Sync.SOLO ? "last mirrored to " : "mirroring to ") + shown(target))
@@ -167,7 +170,7 @@ record QemuInspection(
         Optional<ResyncProgress> resync = Optional.empty();
         if (record.sync() != Sync.REPLICATING) {
             try {
-                behind = observer.behind(call);
+                behind = core.bitmaps(call).behind();
                 if (record.sync() == Sync.SYNCING) {
                     resync = host.resyncProgress(call);
                 }

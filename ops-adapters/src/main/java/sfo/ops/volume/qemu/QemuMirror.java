@@ -7,14 +7,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -24,9 +21,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
-import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.Suspension;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.Backing;
@@ -35,19 +30,17 @@ import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
-import sfo.ops.volume.Mirror;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.PointInTimeCopy;
-import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.engine.EngineMirror;
 import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.commands.BackingProtection;
-import sfo.ops.volume.qemu.commands.Differences;
 import sfo.ops.volume.qemu.commands.OlderCopy;
 import sfo.ops.volume.qemu.commands.QemuDaemons;
 import sfo.ops.volume.qemu.commands.QemuHost;
@@ -65,21 +58,16 @@ import sfo.ops.volume.qemu.facts.Backings;
 import sfo.ops.volume.qemu.facts.LinkEvidence;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
-import sfo.ops.volume.qemu.facts.RetryPause;
 import sfo.ops.volume.qemu.facts.StallWatch;
 import sfo.ops.volume.qemu.facts.VoteHold;
 import sfo.ops.volume.qemu.facts.WriteHold;
 import sfo.ops.volume.qemu.provisioning.Provisioning;
-import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.snapshot.Snapshots;
-import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.control.ExistingData;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
-import sfo.protocol.model.MirrorState.Role;
-import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
@@ -89,22 +77,15 @@ import sfo.protocol.plan.Resource;
  * The built-in mirror, based on qemu-storage-daemon. The data path runs entirely outside the agent. Each volume has a
  * core daemon (backing storage, export, mirror job, change tracking) and, on the primary, a {@link FrontEnd}.
  */
-public final class QemuMirror implements Mirror, AutoCloseable {
+public final class QemuMirror extends EngineMirror<QemuMirror.Parts> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QemuMirror.class);
 
     /** The objects that answer the requests about one volume. None of them knows this record. */
-    private record Parts(
+    record Parts(
             VolumeLock lock,
             RecordFile file,
-            CoreDaemon core,
-            StorageDaemon fuse,
-            FrontEnd front,
-            FileSystemFreeze frozen,
-            VoteHold vote,
-            DiskErrors errors,
             QemuDisk local,
             QemuObserver observer,
-            Records.Action<Boolean> timedHold,
             Provisioning provisioning,
             QemuInspection inspection,
             QemuOperations operations,
@@ -112,7 +93,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             QemuGrowth growth,
             QemuCopies copies,
             QemuUpkeep upkeep,
-            Function<Volume, VolumeHealth> health) {}
+            Function<Volume, VolumeHealth> health)
+            implements Lockable {}
 
     private final Backings backings;
     private final Path run;
@@ -120,8 +102,6 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     private final Exec exec;
     private final Zfs zfs;
     private final FrontEndNeeds needs;
-    private final Map<String, Parts> volumes = new ConcurrentHashMap<>();
-    private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
     private final ScheduledThreadPoolExecutor watcher = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("mirror-watch").factory(), new ThreadPoolExecutor.DiscardPolicy());
 
@@ -157,29 +137,21 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 TimeUnit.MILLISECONDS);
     }
 
-    private Parts of(String group, Volume volume) {
-        return of(group, volume.name());
-    }
-
-    private Parts of(String group, String volume) {
-        return volumes.computeIfAbsent(group + "/" + volume, _ -> assemble(group, volume));
-    }
-
     private Stream<Parts> ofGroup(String group) {
         return volumes.values().stream().filter(parts -> parts.file.group.equals(group));
     }
 
-    /** Each object gets only objects that were made before it. */
-    private Parts assemble(String group, String name) {
+    @Override
+    protected Parts assemble(String group, String name) {
         Supplier<Stream<Parts>> others = () -> ofGroup(group).filter(other -> !other.file.volume.equals(name));
-        Runnable changed = () -> listeners.forEach(listener -> listener.accept(group, name));
+        Runnable changed = () -> announce(group, name);
         Consumer<Duration> lookAfter = delay -> {
             var _ = watcher.schedule(() -> of(group, name).upkeep.probe(), delay.toMillis(), TimeUnit.MILLISECONDS);
         };
         Path folder = run.resolve(group + "." + name);
+        String address = network.address();
         var lock = new VolumeLock();
         var file = new RecordFile(group, name, backings.records().resolve(group));
-        var keeping = new MarkerFile(file.sibling("keep"), "The agent did not create this volume's data.");
         var errors = new DiskErrors(exec, file.sibling("disk-errors"));
 
         var failedRequests = new FailedRequests(folder.resolve("core.log"));
@@ -208,7 +180,6 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         var hold = new WriteHold(folder.resolve("hold"));
         var vote = new VoteHold(file.sibling("hold"), folder.resolve("held"), lock.newCondition(), changed);
         var stalls = new StallWatch();
-        var retries = new RetryPause();
         var evidence = new LinkEvidence();
         var failedDisk = new AtomicReference<Optional<DiskProbe>>(Optional.empty());
         var local = new QemuDisk(exec, backings, file, folder, core, fuse, front, failedRequests, errors, failedDisk);
@@ -218,10 +189,9 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         var protection = new BackingProtection(exec, file, core, records, folder);
         var link = new QemuLink(
                 exec, file, core, jobs, vote, observer, () -> others.get().map(Parts::observer));
-        var daemons = new QemuDaemons(
-                network.address(), file, folder, core, front, errorHold, evidence, local, protection, link);
-        Function<Volume, OlderCopy> older = volume ->
-                new OlderCopy(exec, file, core, protection, records, local.backing(volume), local.keptFolder(volume));
+        var daemons = new QemuDaemons(address, file, folder, core, front, errorHold, evidence, local, protection, link);
+        Function<Volume, OlderCopy> older =
+                volume -> new OlderCopy(exec, file, core, protection, local.backing(volume), local.keptFolder(volume));
         var host = new QemuHost(
                 exec,
                 lock,
@@ -230,8 +200,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 front,
                 frozen,
                 vote,
-                retries,
-                errors,
+                stalls,
                 local,
                 observer,
                 records,
@@ -242,114 +211,54 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 new SplitBrainCopies(),
                 new AtomicReference<>(Optional.empty()));
         var provisioning = new Provisioning(
-                exec,
-                zfs,
-                needs,
-                backings,
-                file,
-                folder,
-                keeping,
-                core,
-                front,
-                vote,
-                errors,
-                local,
-                records,
-                protection,
-                link,
-                older);
+                exec, zfs, needs, file, folder, core, front, vote, errors, local, records, protection, link, older);
 
         var inspection = new QemuInspection(
-                file, core, jobs, front, vote, hold, retries, evidence, local, observer, protection, older, host);
+                file, core, jobs, front, vote, hold, stalls, evidence, local, observer, protection, older, host);
         var operations = new QemuOperations(
-                network.address(),
-                exec,
+                address, exec, file, core, jobs, front, vote, stalls, local, observer, protection, host, inspection);
+        var renewal = new KeyRenewal(file, core, keys, observer, inspection, operations, new AtomicReference<>());
+        var upkeep = new QemuUpkeep(
+                needs,
+                told,
+                hold,
+                lock,
                 file,
                 core,
-                jobs,
                 fuse,
-                front,
-                vote,
-                stalls,
-                retries,
-                errors,
+                errorHold,
+                failedRequests,
                 local,
                 observer,
+                records,
                 protection,
+                older,
                 host,
-                inspection);
-        var renewal = new KeyRenewal(file, core, keys, observer, inspection, operations, new AtomicReference<>());
-        Records.Action<Boolean> timedHold = wanted -> {
-            hold.set(wanted);
-            errorHold.want(wanted);
-            records.updateErrorHold();
-        };
-        return new Parts(
+                inspection,
+                renewal,
+                changed);
+        var set = new ReplicaSet(
+                lock, file, observer, inspection, () -> others.get().map(Parts::set), new AtomicReference<>());
+        var growth =
+                new QemuGrowth(lock, file, core, front, frozen, observer, host, provisioning, inspection, operations);
+        var copies = new QemuCopies(exec, lock, file, core, front, frozen, local, records);
+        Function<Volume, VolumeHealth> health = volume -> new QemuHealth(
                 lock,
                 file,
                 core,
                 fuse,
                 front,
-                frozen,
-                vote,
+                errorHold,
                 errors,
+                evidence,
                 local,
                 observer,
-                timedHold,
-                provisioning,
                 inspection,
-                operations,
-                new ReplicaSet(
-                        lock, file, observer, inspection, () -> others.get().map(Parts::set), new AtomicReference<>()),
-                new QemuGrowth(lock, file, core, front, frozen, observer, host, provisioning, inspection, operations),
-                new QemuCopies(exec, lock, file, core, front, frozen, records),
-                new QemuUpkeep(
-                        needs,
-                        told,
-                        lock,
-                        file,
-                        core,
-                        fuse,
-                        errorHold,
-                        failedRequests,
-                        local,
-                        observer,
-                        records,
-                        protection,
-                        older,
-                        host,
-                        inspection,
-                        renewal,
-                        changed),
-                volume -> new QemuHealth(
-                        lock,
-                        file,
-                        core,
-                        fuse,
-                        front,
-                        errorHold,
-                        errors,
-                        evidence,
-                        local,
-                        observer,
-                        inspection,
-                        volume,
-                        local.probe(volume),
-                        new AtomicReference<>(Optional.empty())));
-    }
-
-    private interface Query<T> {
-        T of(Parts parts) throws HostException;
-    }
-
-    private void locked(String group, Volume volume, Records.Action<Parts> work) throws HostException {
-        Parts parts = of(group, volume);
-        parts.lock.run(() -> work.on(parts));
-    }
-
-    private <T> T ask(String group, String volume, Query<T> query) throws HostException {
-        Parts parts = of(group, volume);
-        return parts.lock.get(() -> query.of(parts));
+                volume,
+                local.probe(volume),
+                new AtomicReference<>(Optional.empty()));
+        return new Parts(
+                lock, file, local, observer, provisioning, inspection, operations, set, growth, copies, upkeep, health);
     }
 
     /** See {@link Backings#records}. */
@@ -379,27 +288,17 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     /** The file or device that exposes the volume while it is primary here. */
     public Path disk(String group, String volume) {
-        return of(group, volume).front.disk();
-    }
-
-    /** See {@link FrontEndNeeds#nbdLacks}. */
-    public static List<Lack> nbdLacks() {
-        return FrontEndNeeds.nbdLacks();
+        return of(group, volume).copies.disk();
     }
 
     /** Block-level snapshots of a volume; empty unless it uses the built-in mirror. */
     public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
-        Parts parts = of(group, volume);
-        return parts.file
-                .record()
-                .map(MirrorRecord::volume)
-                .map(it ->
-                        new SnapshotImages(group, it, keptFolder(group, it), parts.copies.images(backing(group, it))));
+        return of(group, volume).copies.images();
     }
 
     /** @param served whether the volume is served here. See {@link PointInTimeCopy.Factory} */
     public PointInTimeCopy copy(String group, Volume volume, boolean served, Path scratch, Path sockets) {
-        return of(group, volume).copies.pointInTime(backing(group, volume), served, scratch, sockets);
+        return of(group, volume).copies.pointInTime(volume, served, scratch, sockets);
     }
 
     public VolumeHealth health(String group, Volume volume) {
@@ -417,27 +316,17 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public Adapter<Resource.PrimaryVolume> primary() {
-        return new PrimaryAdapter(
-                needs, it -> of(it.group(), it.volume()).lock, it -> of(it.group(), it.volume()).operations);
+        return promoting(needs::lacks, Parts::operations);
     }
 
     @Override
     public Adapter<Resource.MirroredVolume> mirrored() {
-        return new MirroredAdapter(
-                this,
-                this::mirrorsTo,
-                () -> Tools.lacks(Map.of("qemu-storage-daemon", "qemu-system-common", "nft", "nftables"), true),
-                false);
+        Map<String, String> tools = Map.of("qemu-storage-daemon", "qemu-system-common", "nft", "nftables");
+        return new MirroredAdapter(this, this::mirrorsTo, () -> Tools.lacks(tools, true), false);
     }
 
     private Optional<Target> mirrorsTo(String group, Volume volume, Call call) throws HostException {
-        return ask(group, volume.name(), parts -> {
-            parts.inspection.examine(call);
-            return parts.file
-                    .record()
-                    .filter(record -> record.role() == Role.PRIMARY && record.sync() == Sync.REPLICATING)
-                    .flatMap(MirrorRecord::target);
-        });
+        return ask(group, volume.name(), parts -> parts.inspection.mirrorsTo(call));
     }
 
     @Override
@@ -450,11 +339,9 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return of(group, volume).upkeep.findings(volume, call);
     }
 
-    /** Measures progress by the daemon's I/O, because the disk below a backing file has other users too. */
     @Override
     public Call whileProgressing(String group, Volume volume, Call call) {
-        return call.whileProgressing(() ->
-                of(group, volume).core.pid().stream().map(IoCounters::ofProcess).sum());
+        return call.whileProgressing(() -> of(group, volume).observer.progress());
     }
 
     @Override
@@ -529,10 +416,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
-        return ask(
-                group,
-                volume.name(),
-                parts -> parts.operations.openTarget(parts.local.neverShrunk(volume), claim, equal, call));
+        return ask(group, volume.name(), parts -> parts.operations.openTarget(volume, claim, equal, call));
     }
 
     @Override
@@ -560,10 +444,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     public void connect(
             String group, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
             throws HostException {
-        locked(group, volume, parts -> {
-            var request = new ResyncRules.Request(parts.local.neverShrunk(volume), claim, target, equal);
-            parts.operations.connect(request, other, call);
-        });
+        locked(group, volume, parts -> parts.operations.connect(volume, claim, target, equal, other, call));
     }
 
     @Override
@@ -573,15 +454,12 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {
-        locked(group, volume, parts -> parts.timedHold.on(hold));
+        locked(group, volume, parts -> parts.upkeep.holdAfterLinkLoss(hold));
     }
 
     @Override
     public void disconnect(String group, Volume volume, Call call) throws HostException {
-        locked(group, volume, parts -> {
-            parts.vote.awaitRelease();
-            parts.operations.disconnect(false, call);
-        });
+        locked(group, volume, parts -> parts.operations.disconnectAfterVote(call));
     }
 
     @Override
@@ -597,10 +475,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {
-        locked(
-                group,
-                volume,
-                parts -> parts.vote.set(hold && parts.file.record().isPresent()));
+        locked(group, volume, parts -> parts.operations.holdUntilReleased(hold));
     }
 
     @Override
@@ -621,21 +496,12 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
-        return Differences.sums(backing(group, volume), of(group, volume).errors, first, count, call);
+        return of(group, volume).local.sums(volume, first, count, call);
     }
 
     @Override
     public Optional<LocalCopy> localCopy(String group, Volume volume) throws HostException {
-        if (record(group, volume.name()).isEmpty()) {
-            return Optional.empty();
-        }
-        Parts parts = of(group, volume);
-        return Optional.of(new LocalCopy(backing(group, volume), parts.front.disk(), parts.frozen, parts.file));
-    }
-
-    @Override
-    public void watch(BiConsumer<String, String> listener) {
-        listeners.add(listener);
+        return record(group, volume.name()).map(_ -> of(group, volume).copies.localCopy(volume));
     }
 
     /** Stops monitoring. The daemons keep running. */
@@ -654,9 +520,6 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     /** The process IDs of the group's running storage daemons. */
     public List<Long> daemons(String group) {
-        return ofGroup(group)
-                .flatMap(parts -> Stream.of(parts.core, parts.fuse))
-                .flatMap(daemon -> daemon.pid().stream().boxed())
-                .toList();
+        return ofGroup(group).flatMap(parts -> parts.upkeep.daemons()).toList();
     }
 }

@@ -15,6 +15,7 @@ import sfo.ops.volume.Mirror;
 import sfo.ops.volume.PrimaryRole;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.engine.Decision;
+import sfo.ops.volume.engine.EngineMirror;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.commands.BackingProtection;
 import sfo.ops.volume.qemu.commands.QemuHost;
@@ -22,10 +23,8 @@ import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
-import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
-import sfo.ops.volume.qemu.facts.RetryPause;
 import sfo.ops.volume.qemu.facts.StallWatch;
 import sfo.ops.volume.qemu.facts.VoteHold;
 import sfo.ops.volume.qemu.rules.Bitmaps;
@@ -65,30 +64,28 @@ record QemuOperations(
         RecordFile file,
         CoreDaemon core,
         MirrorJobs jobs,
-        StorageDaemon fuse,
         FrontEnd front,
         VoteHold vote,
         StallWatch stalls,
-        RetryPause retries,
-        DiskErrors errors,
         QemuDisk local,
         QemuObserver observer,
         BackingProtection protection,
         QemuHost host,
-        QemuInspection inspection) {
+        QemuInspection inspection)
+        implements EngineMirror.Promoter {
     /** How long after the link has ended a replica may still be reopened as identical to its primary. */
     private static final Duration FRESH = Duration.ofSeconds(5);
 
     // --- Roles
 
-    Facts inspect(Call call) throws HostException {
+    @Override
+    public Facts inspect(Volume volume, Call call) throws HostException {
         MirrorRecord record = file.record().orElse(null);
         if (record == null) {
             return Facts.NOTHING;
         }
         return record.role() == Role.PRIMARY
-                ? Facts.of(
-                        "role", "primary", "claim", Json.text(record.claim()), "serving", serves(call) ? "yes" : "no")
+                ? EngineMirror.Promoter.primary(record.claim(), serves(call))
                 : Facts.of(
                         "role", "replica", "content", content(record.sync()), "daemon", core.running() ? "yes" : "no");
     }
@@ -109,14 +106,17 @@ record QemuOperations(
     }
 
     /** The return to an older copy takes about as long as the resync had spent writing, so the time limit restarts after it. */
-    void apply(PrimaryVolume resource, Call call) throws HostException {
+    @Override
+    public void apply(PrimaryVolume resource, Call call) throws HostException {
         Duration limit = call.left();
         boolean restores = resource.lossAccepted() && file.need().sync() == Sync.INCONSISTENT;
         if (restores) {
             Claims.refuseStale(file.need(), resource.claim());
             local.guard(resource.volume()).verify(call);
-            host.execute(
-                    SecondaryRules.restoreOlderCopy(observer.facts()), resource.volume(), Mirror.OtherSide.EQUAL, call);
+            host.execute(SecondaryRules.closeExport(observer.facts()), call);
+            Decision<Command> restore =
+                    SecondaryRules.restoreOlderCopy(observer.facts(), host.hasOlderCopy(resource.volume(), call));
+            host.execute(restore, resource.volume(), Mirror.OtherSide.EQUAL, call);
         }
         promote(resource, restores ? Call.of(call.tag(), limit) : call);
     }
@@ -140,17 +140,16 @@ record QemuOperations(
         host.execute(RoleRules.promote(facts, resource.volume(), claim, shutDownEqual), call);
     }
 
-    void revert(Facts before, Call call) throws HostException {
+    @Override
+    public void revert(Volume volume, Facts before, Call call) throws HostException {
         if (file.record().isEmpty()) {
             return;
         }
         inspection.examine(call);
         if (before.get("role").equals("primary") && !before.get("served").equals("yes")) {
             Claim claim = Json.read(before.get("claim"), Claim.class);
-            host.execute(
-                    RoleRules.restore(
-                            observer.facts(), claim, !before.get("serving").equals("no")),
-                    call);
+            boolean wasServing = !before.get("serving").equals("no");
+            host.execute(RoleRules.restore(observer.facts(), claim, wasServing), call);
         } else {
             demote(before, call);
         }
@@ -159,18 +158,14 @@ record QemuOperations(
     private void demote(Facts before, Call call) throws HostException {
         boolean rebooted = !file.need().ofThisBoot() && !core.running();
         if (file.need().role() == Role.PRIMARY) {
-            boolean retriesReads = isReplicating()
-                    && fuse.running()
-                    && local.hasFailed(file.need().volume(), DiskErrors.Failure.READ, call);
-            host.execute(
-                    RoleRules.prepareToDemote(
-                            observer.facts(), !Mounts.of(front.disk()).isEmpty(), retriesReads),
-                    call);
+            boolean retriesReads = isReplicating() && local.retriesReads(call);
+            boolean mounted = !Mounts.of(front.disk()).isEmpty();
+            host.execute(RoleRules.prepareToDemote(observer.facts(), mounted, retriesReads), call);
             if (isReplicating()) {
                 disconnect(true, call);
             }
             CopyFacts facts = observer.facts();
-            Bitmaps bitmaps = facts.daemonRuns() ? observer.bitmaps(call) : Bitmaps.UNKNOWN;
+            Bitmaps bitmaps = facts.daemonRuns() ? core.bitmaps(call) : Bitmaps.UNKNOWN;
             host.execute(RoleRules.demote(facts, before.get("served").equals("yes"), bitmaps), call);
         }
         if (front.running() || !core.running() || core.servesFront(call)) {
@@ -204,24 +199,22 @@ record QemuOperations(
 
     // --- The primary's link
 
-    void connect(ResyncRules.Request request, Mirror.OtherSide other, Call call) throws HostException {
+    void connect(Volume defined, Claim claim, Target target, boolean equal, Mirror.OtherSide other, Call call)
+            throws HostException {
+        Volume volume = local.neverShrunk(defined);
+        var request = new ResyncRules.Request(volume, claim, target, equal);
         inspection.examine(call);
         CopyFacts facts = observer.facts();
-        Volume volume = request.volume();
-        Claims.refuseStale(facts.record(), request.claim());
+        Claims.refuseStale(facts.record(), claim);
         if (ResyncRules.isRepeated(facts, request)
                 && (host.isResyncing() || jobs.mirror(call).runs())) {
             return;
         }
         host.execute(ResyncRules.admit(facts, request), call);
-        if (!request.equal()) {
-            boolean whole = ResyncRules.method(request, observer.bitmaps(call)) != ResyncRules.Method.DELTA;
+        if (!equal) {
+            boolean whole = ResyncRules.method(request, core.bitmaps(call)) != ResyncRules.Method.DELTA;
             local.needReadable(volume, whole, call);
-            if (facts.record().sync() == Sync.BLOCKED) {
-                // Clients already wait, and only the resync releases them.
-                stalls.endPause();
-            }
-            refuseAnotherStall(request.target(), call);
+            refuseAnotherStall(target, call);
             if (facts.record().sync() == Sync.REPLICATING) {
                 vote.awaitRelease();
             }
@@ -230,7 +223,7 @@ record QemuOperations(
         if (core.bytes(call) < volume.bytes()) {
             host.execute(GrowthRules.catchUp(observer.facts(), volume), call);
         }
-        Decision<Command> decision = ResyncRules.begin(observer.facts(), request, observer.bitmaps(call));
+        Decision<Command> decision = ResyncRules.begin(observer.facts(), request, core.bitmaps(call));
         host.execute(decision, volume, other, call);
         if (!host.isResyncing()) {
             inspection.examine(call);
@@ -241,19 +234,22 @@ record QemuOperations(
      * Refuses a resync that is unlikely to finish, because it would stall clients again and leave the replica unusable.
      */
     private void refuseAnotherStall(Target target, Call call) throws HostException {
-        if (stalls.stalledRecently(System.nanoTime())) {
-            Optional<String> fault = PathMtu.fault(exec, Namespace.OWN, Cidr.literal("replica", target.host()), call);
-            if (fault.isPresent()) {
-                throw new HostException(fault.get());
-            }
+        Optional<String> fault = stalls.stalledRecently(System.nanoTime())
+                ? PathMtu.fault(exec, Namespace.OWN, Cidr.literal("replica", target.host()), call)
+                : Optional.empty();
+        Optional<String> why = fault.or(() -> stalls.whyPause(System.nanoTime()));
+        if (why.isPresent()) {
+            throw new HostException(why.get());
         }
-        if (retries.shouldPause(System.nanoTime())) {
-            throw new HostException("the resync failed repeatedly; the next attempt follows within "
-                    + RetryPause.LONGEST.toSeconds() + " s");
-        }
-        if (stalls.shouldPause(System.nanoTime())) {
-            throw new HostException("the replica stalled repeatedly; the next attempt follows within a minute");
-        }
+    }
+
+    void holdUntilReleased(boolean hold) throws HostException {
+        vote.set(hold && file.record().isPresent());
+    }
+
+    void disconnectAfterVote(Call call) throws HostException {
+        vote.awaitRelease();
+        disconnect(false, call);
     }
 
     /** @param unused whether no client can write to the volume */
@@ -265,7 +261,7 @@ record QemuOperations(
         boolean held = vote.isLost();
         boolean inOrder = facts.isRunningPrimary() && facts.record().sync() == Sync.REPLICATING && !held;
         host.execute(
-                PrimaryRules.disconnect(facts, unused, held, inOrder ? observer.bitmaps(call) : Bitmaps.UNKNOWN), call);
+                PrimaryRules.disconnect(facts, unused, held, inOrder ? core.bitmaps(call) : Bitmaps.UNKNOWN), call);
     }
 
     /** See {@link Mirror#endLink}. */
@@ -307,14 +303,18 @@ record QemuOperations(
     void distrust(Call call) throws HostException {
         if (observer.facts().isRunningPrimary()) {
             stopWaiting(call);
-            retries.reset();
-            host.execute(PrimaryRules.distrust(observer.facts(), observer.bitmaps(call)), call);
+            stalls.forgetFailures();
+            host.execute(PrimaryRules.distrust(observer.facts(), core.bitmaps(call)), call);
         }
     }
 
     // --- The replica
 
-    Target openTarget(Volume volume, Claim claim, boolean equal, Call call) throws HostException {
+    Target openTarget(Volume defined, Claim claim, boolean equal, Call call) throws HostException {
+        return open(local.neverShrunk(defined), claim, equal, call);
+    }
+
+    private Target open(Volume volume, Claim claim, boolean equal, Call call) throws HostException {
         MirrorRecord before = file.need();
         if (before.role() == Role.PRIMARY && (core.running() || front.running())) {
             throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
@@ -339,17 +339,11 @@ record QemuOperations(
     }
 
     private SecondaryRules.DiskFacts diskFacts(Volume volume, Call call) throws HostException {
-        return new SecondaryRules.DiskFacts(
-                isExportOpen(call),
-                protection.isUnchanged(),
-                Evidence.of(!local.hasFailed(volume, DiskErrors.Failure.WRITE, call)));
-    }
-
-    private Evidence isExportOpen(Call call) throws HostException {
-        if (!SecondaryRules.needsExport(observer.facts())) {
-            return Evidence.UNKNOWN;
-        }
-        return Evidence.of(core.servesPrimary(call) && core.holdsCurrent(DaemonKeys.SERVER));
+        Evidence open = SecondaryRules.needsExport(observer.facts())
+                ? Evidence.of(core.servesPrimary(call) && core.holdsCurrent(DaemonKeys.SERVER))
+                : Evidence.UNKNOWN;
+        Evidence worked = Evidence.of(!local.hasFailed(volume, DiskErrors.Failure.WRITE, call));
+        return new SecondaryRules.DiskFacts(open, protection.isUnchanged(), worked);
     }
 
     /** See {@link Growth#reopen}. */
@@ -361,15 +355,14 @@ record QemuOperations(
         if (!whole || !same || file.lastAlive(record).plus(FRESH).isBefore(Instant.now())) {
             throw new HostException("the replica of volume " + file.volume + " may no longer be up to date");
         }
-        return openTarget(volume, claim, true, call);
+        return open(volume, claim, true, call);
     }
 
     void targetBegins(Volume volume, Claim claim, Target target, Call call) throws HostException {
         Sync before = file.need().sync();
         inspection.examine(call);
         host.execute(SecondaryRules.begin(observer.facts(), claim, target), call);
-        boolean readErrors = errors.has(local.backing(volume).path(), DiskErrors.Failure.READ);
-        host.execute(SecondaryRules.keepOlderCopy(observer.facts(), before, readErrors), call);
+        host.execute(SecondaryRules.keepOlderCopy(observer.facts(), before, local.hasReadErrors(volume)), call);
     }
 
     void targetSynced(Volume volume, Claim claim, String link, Call call) throws HostException {
@@ -378,7 +371,7 @@ record QemuOperations(
         host.execute(SecondaryRules.confirm(observer.facts(), claim, link), call);
         if (resyncing) {
             observer.alive(RecordStamps.now());
-            errors.onResynced(local.backing(volume).path());
+            local.onResynced(volume);
         }
         host.execute(SecondaryRules.dropOlderCopy(observer.facts()), call);
         local.guard(volume).record(call);

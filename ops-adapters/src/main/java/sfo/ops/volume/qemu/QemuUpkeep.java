@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -25,6 +26,7 @@ import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
+import sfo.ops.volume.qemu.facts.WriteHold;
 import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
@@ -42,6 +44,7 @@ import sfo.protocol.model.Volume;
 record QemuUpkeep(
         FrontEndNeeds needs,
         AtomicBoolean told,
+        WriteHold hold,
         VolumeLock lock,
         RecordFile file,
         CoreDaemon core,
@@ -77,7 +80,7 @@ record QemuUpkeep(
             });
         } catch (HostException | RuntimeException e) {
             observer.detail(String.valueOf(e.getMessage()));
-            LOG.debug("Cannot inspect {}/{}: {}", file.group, file.volume, e.getMessage());
+            LOG.debug("Cannot inspect {}: {}", file, e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -113,7 +116,7 @@ record QemuUpkeep(
                 file.record().filter(now -> now.sync() == Sync.INCONSISTENT).map(MirrorRecord::volume);
         if (volume.isPresent() && older.apply(volume.get()).isShortOfSpace()) {
             Path full = local.keptFolder(volume.get());
-            LOG.warn("Giving up the older state of {}/{}: {} is nearly full", file.group, file.volume, full);
+            LOG.warn("Giving up the older state of {}: {} is nearly full", file, full);
             host.execute(SecondaryRules.dropOlderCopy(observer.facts()), Call.within(LIMIT));
         }
     }
@@ -153,6 +156,17 @@ record QemuUpkeep(
             }
         }
         return reasons;
+    }
+
+    /** Sets what the probes hold back after a fault: writes without the replica, and the disk's errors. */
+    void holdAfterLinkLoss(boolean wanted) throws HostException {
+        hold.set(wanted);
+        errorHold.want(wanted);
+        records.updateErrorHold();
+    }
+
+    Stream<Long> daemons() {
+        return Stream.of(core, fuse).flatMap(daemon -> daemon.pid().stream().boxed());
     }
 
     /** Disconnects from the daemons, which keep running. */

@@ -126,4 +126,10 @@ public final class RecordFile {
     public Path folder() {
         return file.resolveSibling("");
     }
+
+    /** The volume's full name, GROUP/VOLUME. */
+    @Override
+    public String toString() {
+        return group + "/" + volume;
+    }
 }

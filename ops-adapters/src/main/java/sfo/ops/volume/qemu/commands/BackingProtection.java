@@ -106,11 +106,7 @@ public final class BackingProtection {
         boolean before = announced;
         announced = isChanged();
         if (announced && !before) {
-            LOG.warn(
-                    "{}, the backing of {}/{}, was changed outside the mirror",
-                    backing.path(),
-                    file.group,
-                    file.volume);
+            LOG.warn("{}, the backing of {}, was changed outside the mirror", backing.path(), file);
         }
         return announced && !before;
     }
@@ -209,7 +205,7 @@ public final class BackingProtection {
         } catch (HostException e) {
             problem = String.valueOf(e.getMessage());
             retryAt = System.nanoTime() + RETRY.toNanos();
-            LOG.warn("Cannot protect the backing of {}/{}: {}", file.group, file.volume, problem);
+            LOG.warn("Cannot protect the backing of {}: {}", file, problem);
         }
     }
 

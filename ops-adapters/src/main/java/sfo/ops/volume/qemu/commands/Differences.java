@@ -1,6 +1,5 @@
 package sfo.ops.volume.qemu.commands;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -9,20 +8,33 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.Backing;
 import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Comparison.Screen;
 import sfo.ops.volume.Mirror;
-import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.engine.VolumeLock;
+import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.facts.QemuDisk;
+import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.ResyncProgress;
 
 /**
  * Finds the ranges in which a non-empty replica differs from its primary. Used when no bitmap records these ranges,
  * such as after a primary's failure or an interrupted copy. Each appliance reads its own disk, and only checksums are
  * sent. A bitmap tracks the writes made in the meantime.
+ *
+ * @param begun the record at the start of the resync
+ * @param stopped whether to stop; polled while waiting for the replica
  */
-public record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
+record Differences(
+        CoreDaemon core, QemuDisk local, MirrorRecord begun, Mirror.OtherSide there, BooleanSupplier stopped) {
+    private static final Logger LOG = LoggerFactory.getLogger(Differences.class);
+
     /** Pieces per batch. A stop request waits for at most one batch. */
     private static final int AT_ONCE = 128;
     /**
@@ -31,60 +43,61 @@ public record Differences(Backing here, DiskErrors errors, Mirror.OtherSide ther
      */
     private static final int REFUSALS = 3;
 
-    /** Receives the end offset and the differing ranges of each batch. */
-    @FunctionalInterface
-    interface Part {
-        void compared(long end, List<Range> differ) throws HostException;
-    }
-
     /**
-     * Compares the volume in batches, and passes each result to {@code part}.
-     *
-     * @param stopped whether to stop; polled while waiting for the replica
+     * Compares the replicas in batches, and marks the differing ranges for copying. Returns false if they cannot be compared.
+     * Either way, all that will be overwritten has passed the screen.
      */
-    void find(BooleanSupplier stopped, Part part, Call call) throws HostException {
-        long all = here.volume().bytes();
-        long step = (long) AT_ONCE * Mirror.PIECE;
-        int refusals = 0;
-        for (long at = 0; at < all; at += step) {
-            List<Range> differ;
-            try {
-                differ = differ(at / Mirror.PIECE, stopped, call);
-                refusals = 0;
-            } catch (HostException e) {
-                refusals++;
-                if (stopped.getAsBoolean() || refusals == REFUSALS || isSourceUnreadable()) {
-                    throw e;
-                }
-                differ = List.of(new Range(at, Math.min(step, all - at)));
-            }
-            part.compared(Math.min(all, at + step), differ);
-        }
-    }
-
-    boolean isSourceUnreadable() {
-        return errors.has(here.path(), DiskErrors.Failure.READ);
-    }
-
-    /** Like {@link Backing#sums}, but also records a disk read error in {@code errors}. */
-    public static List<Long> sums(Backing backing, DiskErrors errors, long first, int count, Call call)
-            throws HostException {
+    boolean mark(Consumer<ResyncProgress> progress, Call call) throws HostException {
+        String name = begun.group() + "/" + begun.volume().name();
+        long all = begun.volume().bytes();
+        long found = 0;
+        long at = 0;
+        Screen screen = there.screen(begun.since());
         try {
-            return backing.sums(first, count, call);
-        } catch (HostException e) {
-            // Subclasses of IOException indicate a failed open or an interrupt, not a disk error.
-            if (e.getCause() instanceof IOException cause && cause.getClass() == IOException.class) {
-                errors.record(backing.path(), DiskErrors.Failure.READ, cause.getMessage() + " on a read");
+            for (int refusals = 0; at < all; ) {
+                Range batch = new Range(at, Math.min((long) AT_ONCE * Mirror.PIECE, all - at));
+                List<Range> differ = List.of(batch);
+                try {
+                    differ = differ(at / Mirror.PIECE, call);
+                    refusals = 0;
+                } catch (HostException e) {
+                    refusals++;
+                    if (stopped.getAsBoolean() || refusals == REFUSALS || local.hasReadErrors(begun.volume())) {
+                        throw e;
+                    }
+                }
+                progress.accept(ResyncProgress.comparing(batch.end(), all));
+                if (!differ.isEmpty()) {
+                    screen(screen, differ);
+                    core.mark(Bitmaps.DIFFERENT, differ, all, call);
+                }
+                at = batch.end();
+                found += differ.stream().mapToLong(Range::bytes).sum();
             }
-            throw e;
+            await(() -> screen.finish(this::requireRunning));
+            LOG.info("{}: {} of {} MiB differ", name, found >> 20, all >> 20);
+            return true;
+        } catch (HostException e) {
+            if (local.hasReadErrors(begun.volume())) {
+                // Do not fall back to a full copy. It would fail too, after overwriting part of the replica.
+                throw e;
+            }
+            if (!stopped.getAsBoolean()) {
+                screen(screen, List.of(new Range(at, all - at)));
+                await(() -> screen.finish(this::requireRunning));
+                LOG.warn("Falling back to a full resync of {}: {}", name, e.getMessage());
+            }
+            return false;
+        } finally {
+            screen.close();
         }
     }
 
-    private List<Range> differ(long first, BooleanSupplier stopped, Call call) throws HostException {
+    private List<Range> differ(long first, Call call) throws HostException {
         // Read the local disk while the replica reads its own.
         FutureTask<List<Long>> asked = start(() -> there.sums(first, AT_ONCE));
-        List<Long> mine = sums(here, errors, first, AT_ONCE, call);
-        List<Long> theirs = answer(asked, stopped);
+        List<Long> mine = local.sums(begun.volume(), first, AT_ONCE, call);
+        List<Long> theirs = answer(asked);
         if (mine.size() != theirs.size()) {
             throw new HostException("the primary and the replica differ in size");
         }
@@ -92,14 +105,20 @@ public record Differences(Backing here, DiskErrors errors, Mirror.OtherSide ther
         for (int i = 0; i < mine.size(); i++) {
             if (!mine.get(i).equals(theirs.get(i))) {
                 long at = (first + i) * Mirror.PIECE;
-                differ.add(new Range(at, Math.min(Mirror.PIECE, here.volume().bytes() - at)));
+                differ.add(new Range(at, Math.min(Mirror.PIECE, begun.volume().bytes() - at)));
             }
         }
         return differ;
     }
 
-    /** Passes the ranges through the screen. A stop request does not wait for the screen, which may wait for the replica. */
-    void screen(Screen screen, List<Range> ranges, BooleanSupplier stopped) throws HostException {
+    /** Checks the blocks that a delta is about to overwrite. */
+    void screenMarked(Call call) throws HostException {
+        screen(
+                there.screen(begun.since())::repair,
+                core.marked(Bitmaps.DIFFERENT, begun.volume().bytes(), call));
+    }
+
+    private void screen(Screen screen, List<Range> ranges) throws HostException {
         List<Range> joined = new ArrayList<>();
         for (Range range : ranges) {
             boolean adjacent =
@@ -107,43 +126,39 @@ public record Differences(Backing here, DiskErrors errors, Mirror.OtherSide ther
             long at = adjacent ? joined.remove(joined.size() - 1).at() : range.at();
             joined.add(new Range(at, range.end() - at));
         }
-        answer(
-                start(() -> {
-                    for (Range range : joined) {
-                        screen.beforeOverwrite(range, () -> requireRunning(stopped));
-                    }
-                    return true;
-                }),
-                stopped);
+        await(() -> {
+            for (Range range : joined) {
+                screen.beforeOverwrite(range, this::requireRunning);
+            }
+        });
     }
 
-    void finish(Screen screen, BooleanSupplier stopped) throws HostException {
-        answer(
-                start(() -> {
-                    screen.finish(() -> requireRunning(stopped));
-                    return true;
-                }),
-                stopped);
+    /** A stop request does not wait for the work, which may wait for the replica. */
+    private void await(VolumeLock.Action work) throws HostException {
+        answer(start(() -> {
+            work.run();
+            return true;
+        }));
     }
 
     private <T> FutureTask<T> start(Callable<T> work) {
         FutureTask<T> task = new FutureTask<>(work);
         Thread.ofPlatform()
                 .daemon()
-                .name("comparison of " + here.volume().name())
+                .name("comparison of " + begun.volume().name())
                 .start(task);
         return task;
     }
 
-    private static void requireRunning(BooleanSupplier stopped) throws HostException {
+    private void requireRunning() throws HostException {
         if (stopped.getAsBoolean()) {
             throw new HostException("the comparison with the replica was stopped");
         }
     }
 
-    private static <T> T answer(FutureTask<T> asked, BooleanSupplier stopped) throws HostException {
+    private <T> T answer(FutureTask<T> asked) throws HostException {
         while (true) {
-            requireRunning(stopped);
+            requireRunning();
             try {
                 return asked.get(50, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {

@@ -7,7 +7,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -19,10 +18,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.ScratchSpace;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
-import sfo.ops.volume.qemu.rules.ExportName;
-import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
-import sfo.protocol.model.MirrorState.Sync;
 
 /**
  * Lets a replica return to its last consistent state while a resync overwrites it. The daemon saves each block in a
@@ -30,13 +26,7 @@ import sfo.protocol.model.MirrorState.Sync;
  * the daemon exits first. Call with the volume locked.
  */
 public record OlderCopy(
-        Exec exec,
-        RecordFile file,
-        CoreDaemon core,
-        BackingProtection protection,
-        Records records,
-        Backing backing,
-        Path folder) {
+        Exec exec, RecordFile file, CoreDaemon core, BackingProtection protection, Backing backing, Path folder) {
     private static final Logger LOG = LoggerFactory.getLogger(OlderCopy.class);
     private static final String FILTER = "older-filter";
     private static final String IMAGE = "older-image";
@@ -78,7 +68,7 @@ public record OlderCopy(
             try {
                 save(call);
             } catch (HostException | IOException e) {
-                LOG.warn("The resync of {}/{} keeps no older state: {}", file.group, file.volume, e.getMessage());
+                LOG.warn("The resync of {} keeps no older state: {}", file, e.getMessage());
                 drop(call);
             }
         }
@@ -124,12 +114,6 @@ public record OlderCopy(
 
     /** Writes the saved blocks back. After a crash, calling this again finishes the work. */
     void restore(Call call) throws HostException {
-        if (!exists(call)) {
-            return;
-        }
-        // Forget the session, so that a returning primary compares the disks. The restore undoes the writes that the
-        // primary has sent.
-        records.save(file.need().linked("", ExportName.UNKNOWN_BASE, Optional.empty()));
         Io.TYPED.run("cannot close the older state of volume " + file.volume, () -> {
             if (!Files.exists(restoring())) {
                 close(call);
@@ -146,9 +130,6 @@ public record OlderCopy(
         exec.need(patient, "qemu-img", "rebase", "-u", "-f", "qcow2", "-F", "raw", "-b", base, image);
         protection.write(
                 backing, patient, () -> exec.need(patient, "qemu-img", "commit", "-q", "-d", "-f", "qcow2", image));
-        MirrorRecord record = file.need();
-        records.save(record.was(record.role(), Sync.OUTDATED, record.since(), record.boot()));
-        drop(patient);
         restore.onProgress(); // Extend the deadline for the rest of the promotion.
     }
 }

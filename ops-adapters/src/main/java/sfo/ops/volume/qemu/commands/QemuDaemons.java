@@ -137,7 +137,7 @@ public record QemuDaemons(
             try {
                 core.stopExport(Call.within(resyncing ? STOP_DURING_RESYNC : STOP));
             } catch (HostException hangs) {
-                LOG.warn("Killing the storage daemon of {}/{}: {}", file.group, file.volume, hangs.getMessage());
+                LOG.warn("Killing the storage daemon of {}: {}", file, hangs.getMessage());
                 core.kill(call);
             }
         }

@@ -12,7 +12,6 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.SplitBrainCopy;
-import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.engine.VolumeLock;
@@ -22,7 +21,7 @@ import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
-import sfo.ops.volume.qemu.facts.RetryPause;
+import sfo.ops.volume.qemu.facts.StallWatch;
 import sfo.ops.volume.qemu.facts.VoteHold;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Command;
@@ -39,8 +38,7 @@ public record QemuHost(
         FrontEnd front,
         FileSystemFreeze frozen,
         VoteHold vote,
-        RetryPause retries,
-        DiskErrors errors,
+        StallWatch stalls,
         QemuDisk local,
         QemuObserver observer,
         Records records,
@@ -126,10 +124,10 @@ public record QemuHost(
             case COPY_BITMAP -> core.copyBitmap(command.argument(), Bitmaps.DIFFERENT, call);
             case START_MIRROR -> jobs.startMirror(false, volume.mode(), call);
             case START_FULL_COPY -> jobs.startMirror(true, volume.mode(), call);
-            case START_DELTA -> startResync(goal, volume, replica, false);
-            case START_COMPARISON -> startResync(goal, volume, replica, true);
+            case START_DELTA -> startResync(goal, replica, false);
+            case START_COMPARISON -> startResync(goal, replica, true);
             case STOP_RESYNC -> stopResync(call);
-            case COUNT_FAILURE -> retries.onFailure(System.nanoTime());
+            case COUNT_FAILURE -> stalls.onResyncFailed(System.nanoTime());
             case KEEP_OLDER_COPY -> older.apply(volume).begin(true, call);
             case RESUME_OLDER_COPY -> older.apply(volume).begin(false, call);
             case DROP_OLDER_COPY -> older.apply(volume).drop(call);
@@ -152,9 +150,8 @@ public record QemuHost(
         copies.need(before, () -> SplitBrainCopy.begin(exec, backing, local.keptFolder(volume), before, call), call);
     }
 
-    private void startResync(MirrorRecord begun, Volume volume, Mirror.OtherSide replica, boolean compares) {
-        var differences = new Differences(local.backing(volume), errors, replica);
-        var resync = new Resync(core, jobs, frozen, lock, observer, this::execute, begun, differences, compares);
+    private void startResync(MirrorRecord begun, Mirror.OtherSide replica, boolean compares) {
+        var resync = new Resync(core, jobs, frozen, lock, local, observer, this::execute, begun, replica, compares);
         lastResync.set(Optional.of(resync));
         resync.start();
     }
@@ -180,6 +177,10 @@ public record QemuHost(
     public Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
         Optional<ResyncProgress> own = runningResync().map(Resync::progress);
         return own.isPresent() ? own : jobs.mirrorProgress(call);
+    }
+
+    public boolean hasOlderCopy(Volume volume, Call call) throws HostException {
+        return older.apply(volume).exists(call);
     }
 
     public Optional<String> splitBrainProgress() {

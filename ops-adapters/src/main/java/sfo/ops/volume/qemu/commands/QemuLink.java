@@ -74,7 +74,7 @@ public record QemuLink(
         }
         vote.onLinkEnded();
         jobs.endJobs(call).ifPresent(why -> {
-            LOG.warn("The mirror job of volume {}/{} failed: {}", file.group, file.volume, why);
+            LOG.warn("The mirror job of volume {} failed: {}", file, why);
             observer.onBroken(why);
         });
         core.dropRemote(call);
@@ -97,11 +97,7 @@ public record QemuLink(
             }
             return true;
         } catch (HostException e) {
-            LOG.warn(
-                    "Cannot stop replication of the group's other volumes together with {}/{}: {}",
-                    file.group,
-                    file.volume,
-                    e.getMessage());
+            LOG.warn("Cannot stop replication of the group's other volumes together with {}: {}", file, e.getMessage());
             return false;
         }
     }
@@ -130,11 +126,7 @@ public record QemuLink(
         try {
             nft("add table " + table + "\ndelete table " + table + "\n");
         } catch (HostException e) {
-            LOG.warn(
-                    "Cannot determine whether the mirror link of {}/{} is blocked: {}",
-                    file.group,
-                    file.volume,
-                    e.getMessage());
+            LOG.warn("Cannot determine whether the mirror link of {} is blocked: {}", file, e.getMessage());
         }
     }
 

@@ -1,19 +1,18 @@
 package sfo.ops.volume.qemu.commands;
 
 import java.time.Duration;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Poll;
-import sfo.ops.volume.Comparison.Range;
-import sfo.ops.volume.Comparison.Screen;
+import sfo.ops.volume.Mirror;
 import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
+import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Command;
@@ -71,10 +70,11 @@ public final class Resync {
             MirrorJobs jobs,
             FileSystemFreeze frozen,
             VolumeLock lock,
+            QemuDisk local,
             QemuObserver observer,
             Ending ending,
             MirrorRecord begun,
-            Differences differences,
+            Mirror.OtherSide replica,
             boolean compares) {
         this.name = begun.group() + "/" + begun.volume().name();
         this.core = core;
@@ -84,7 +84,7 @@ public final class Resync {
         this.observer = observer;
         this.ending = ending;
         this.begun = begun;
-        this.differences = differences;
+        this.differences = new Differences(core, local, begun, replica, () -> stopped);
         this.compares = compares;
         this.progress = compares ? ResyncProgress.comparing(0, begun.volume().bytes()) : ResyncProgress.copying(0, 0);
         this.thread = Thread.ofPlatform().daemon().name("resync " + name).unstarted(this::run);
@@ -129,14 +129,14 @@ public final class Resync {
         Call call = Call.within(LIMIT);
         try {
             boolean equal = copy(call);
-            locked(() -> ending.execute(ResyncRules.finish(observer.facts(), equal, observer.bitmaps(call)), call));
+            locked(() -> ending.execute(ResyncRules.finish(observer.facts(), equal, core.bitmaps(call)), call));
         } catch (HostException e) {
             fail(e);
         }
     }
 
     private boolean copy(Call call) throws HostException {
-        if (compares && (!compare(call) || ResyncRules.copiesEverything(begun))) {
+        if (compares && (!differences.mark(now -> progress = now, call) || ResyncRules.copiesEverything(begun))) {
             return false;
         }
         progress = ResyncProgress.copying(0, left(call));
@@ -189,51 +189,7 @@ public final class Resync {
      */
     private void screenNeighbours(Call call) throws HostException {
         if (!compares && begun.volume().fileSystem() == Volume.FileSystem.BTRFS && left(call) > 0) {
-            differences.screen(
-                    differences.there().screen(begun.since())::repair,
-                    core.marked(Bitmaps.DIFFERENT, begun.volume().bytes(), call),
-                    () -> stopped);
-        }
-    }
-
-    /**
-     * Compares the replicas, and marks the differing ranges for copying. Returns false if they cannot be compared.
-     * Either way, all that will be overwritten has passed the screen.
-     */
-    private boolean compare(Call call) throws HostException {
-        long all = begun.volume().bytes();
-        long[] found = {0};
-        long[] screened = {0};
-        Screen screen = differences.there().screen(begun.since());
-        try {
-            differences.find(
-                    () -> stopped,
-                    (end, differ) -> {
-                        progress = ResyncProgress.comparing(end, all);
-                        if (!differ.isEmpty()) {
-                            differences.screen(screen, differ, () -> stopped);
-                            core.mark(Bitmaps.DIFFERENT, differ, all, call);
-                        }
-                        screened[0] = end;
-                        found[0] += differ.stream().mapToLong(Range::bytes).sum();
-                    },
-                    call);
-            differences.finish(screen, () -> stopped);
-            LOG.info("{}: {} of {} MiB differ", name, found[0] >> 20, all >> 20);
-            return true;
-        } catch (HostException e) {
-            if (differences.isSourceUnreadable()) {
-                // Do not fall back to a full copy. It would fail too, after overwriting part of the replica.
-                throw e;
-            }
-            if (!stopped) {
-                differences.screen(screen, List.of(new Range(screened[0], all - screened[0])), () -> stopped);
-                differences.finish(screen, () -> stopped);
-                LOG.warn("Falling back to a full resync of {}: {}", name, e.getMessage());
-            }
-            return false;
-        } finally {
-            screen.close();
+            differences.screenMarked(call);
         }
     }
 
@@ -254,7 +210,7 @@ public final class Resync {
 
     /** The bytes left to copy; never 0 if the bitmap is missing. */
     private long left(Call call) throws HostException {
-        return core.bitmaps(call).getOrDefault(Bitmaps.DIFFERENT, 1L);
+        return core.bitmaps(call).dirtyBytes().getOrDefault(Bitmaps.DIFFERENT, 1L);
     }
 
     private void fail(HostException why) {

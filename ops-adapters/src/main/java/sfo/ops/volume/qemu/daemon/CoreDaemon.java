@@ -21,6 +21,7 @@ import sfo.ops.exec.Poll;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Endpoints;
 import sfo.protocol.model.Target;
@@ -138,9 +139,12 @@ public final class CoreDaemon extends StorageDaemon {
     public void exportTcp(String address, int port, String name, String primary, boolean durable, Call call)
             throws HostException {
         Map<String, Object> at = Map.of("type", "inet", "data", Map.of("host", address, "port", String.valueOf(port)));
-        String admitted = DaemonKeys.admitOnly(this, primary, call);
-        keys.use(this, DaemonKeys.SERVER, call, tls -> {
-            execute(call, "nbd-server-start", Map.of("addr", at, "tls-creds", tls, "tls-authz", admitted));
+        DaemonKeys.admitOnly(this, primary, call);
+        keys.use(this, DaemonKeys.SERVER, call, () -> {
+            execute(
+                    call,
+                    "nbd-server-start",
+                    Map.of("addr", at, "tls-creds", DaemonKeys.OBJECT, "tls-authz", DaemonKeys.ADMITTED));
             addExport("nbd", TO_PRIMARY, NODE, Map.of("name", name, "writable", true, "writethrough", durable), call);
         });
     }
@@ -215,7 +219,7 @@ public final class CoreDaemon extends StorageDaemon {
         // changed, so put the connection in a separate, replaceable node.
         boolean replaceable = wait == FOREVER_SECONDS;
         String name = replaceable ? LINKS.get(0) : REMOTE;
-        keys.use(this, DaemonKeys.CLIENT, call, tls -> connect(name, target, wait, tls, call));
+        keys.use(this, DaemonKeys.CLIENT, call, () -> connect(name, target, wait, call));
         if (replaceable) {
             execute(call, "blockdev-add", raw(REMOTE, name));
         }
@@ -238,8 +242,8 @@ public final class CoreDaemon extends StorageDaemon {
         // Also reopen the volume's node, with unchanged options, so that client writes are paused during the switch.
         Map<String, Object> unchanged =
                 volume(BACKING, volume.at("/image/virtual-size").asLong());
-        keys.use(this, DaemonKeys.CLIENT, call, tls -> {
-            connect(next, target, FOREVER_SECONDS, tls, call);
+        keys.use(this, DaemonKeys.CLIENT, call, () -> {
+            connect(next, target, FOREVER_SECONDS, call);
             try {
                 execute(call, "blockdev-reopen", Map.of("options", List.of(unchanged, raw(REMOTE, next))));
             } finally {
@@ -259,7 +263,7 @@ public final class CoreDaemon extends StorageDaemon {
         }
     }
 
-    private void connect(String name, Target target, long wait, String tls, Call call) throws HostException {
+    private void connect(String name, Target target, long wait, Call call) throws HostException {
         Map<String, Object> server =
                 Map.of("type", "inet", "host", target.host(), "port", String.valueOf(target.port()));
         Map<String, Object> where = Map.of("server", server, "export", target.export(), "discard", "unmap");
@@ -269,7 +273,7 @@ public final class CoreDaemon extends StorageDaemon {
                 "reconnect-delay",
                 wait,
                 "tls-creds",
-                tls,
+                DaemonKeys.OBJECT,
                 "tls-hostname",
                 Settings.Tls.MEMBER);
         try {
@@ -515,9 +519,9 @@ public final class CoreDaemon extends StorageDaemon {
         execute(call, "block-dirty-bitmap-remove", Map.of("node", NODE, "name", name));
     }
 
-    /** Maps each bitmap's name to the number of bytes that it marks as dirty. The oldest bitmap comes first. */
-    public Map<String, Long> bitmaps(Call call) throws HostException {
-        return bitmaps(NODE, call);
+    /** The oldest bitmap comes first. */
+    public Bitmaps bitmaps(Call call) throws HostException {
+        return new Bitmaps(bitmaps(NODE, call));
     }
 
     private Map<String, Long> bitmaps(String of, Call call) throws HostException {

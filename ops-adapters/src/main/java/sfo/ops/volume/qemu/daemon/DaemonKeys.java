@@ -20,6 +20,7 @@ import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
+import sfo.ops.volume.engine.VolumeLock;
 
 /**
  * The agent's TLS keys as used by its storage daemons, to authenticate both ends of a mirror and to encrypt its
@@ -31,8 +32,10 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
     public static final String SERVER = "server";
     public static final String CLIENT = "client";
 
-    private static final String OBJECT = "keys";
-    private static final String ADMITTED = "admitted";
+    /** The ID by which QMP commands refer to the keys. */
+    static final String OBJECT = "keys";
+    /** The ID of the rule of {@link #admitOnly}. */
+    static final String ADMITTED = "admitted";
     /**
      * Disables TLS 1.3. It rekeys a busy connection within hours, which has broken long-lived QEMU connections (QEMU
      * issue 1937).
@@ -50,35 +53,24 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
             -----END DH PARAMETERS-----
             """;
 
-    /** Sets up a server or a connection with the keys. */
-    public interface Use {
-        /** @param keys the ID by which QMP commands refer to the keys */
-        void with(String keys) throws HostException;
-    }
-
     /**
      * Has the daemon read the keys and use them, and then records which certificates it holds. QEMU cannot reload the
      * keys of an existing server or connection.
      */
-    public void use(StorageDaemon daemon, String endpoint, Call call, Use use) throws HostException {
+    public void use(StorageDaemon daemon, String endpoint, Call call, VolumeLock.Action use) throws HostException {
         byte[] certificates = current();
         readBy(daemon, endpoint, call);
-        use.with(OBJECT);
+        use.run();
         recordHeld(endpoint, certificates);
     }
 
-    /**
-     * Gives the daemon a rule that admits only the certificates of one appliance.
-     *
-     * @return the ID by which QMP commands refer to the rule
-     */
-    public static String admitOnly(StorageDaemon daemon, String appliance, Call call) throws HostException {
+    /** Gives the daemon a rule that admits only the certificates of one appliance. */
+    static void admitOnly(StorageDaemon daemon, String appliance, Call call) throws HostException {
         // QEMU matches the whole subject, which has further parts if the administrator's own CA issued the certificate.
         List<Map<String, String>> rules = Stream.of("CN=%s", "CN=%s,*", "*,CN=%s", "*,CN=%s,*")
                 .map(subject -> Map.of("match", subject.replace("%s", appliance), "format", "glob", "policy", "allow"))
                 .toList();
         add(daemon, "authz-list", ADMITTED, Map.of("policy", "deny", "rules", rules), call);
-        return ADMITTED;
     }
 
     /**

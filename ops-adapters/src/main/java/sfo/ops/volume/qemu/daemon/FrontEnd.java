@@ -23,30 +23,17 @@ import sfo.protocol.model.Volume;
  * that a second storage daemon exports through FUSE. Both send their requests to the core daemon's socket. While that
  * daemon restarts, requests wait indefinitely, because the restart may wait for the replica vote. Only {@link #abort}
  * fails the waiting requests. A volume keeps the method it started with.
+ *
+ * @param folder the directory for the socket and the FUSE file
+ * @param kernel whether the kernel's NBD client may be used
+ * @param daemon the FUSE daemon
  */
-public final class FrontEnd {
+public record FrontEnd(Exec exec, Path folder, boolean kernel, StorageDaemon daemon) {
     private static final Logger LOG = LoggerFactory.getLogger(FrontEnd.class);
 
+    private static final NbdDevices DEVICES = NbdDevices.HOST;
     private static final int ENOSYS = 38;
     private static final int ENOTSUP = 95;
-
-    private final StorageDaemon daemon;
-    private final Exec exec;
-    private final Path folder;
-    private final boolean kernel;
-    private final NbdDevices devices = NbdDevices.HOST;
-
-    /**
-     * @param folder the directory for the socket and the FUSE file
-     * @param kernel whether the kernel's NBD client may be used
-     * @param daemon the FUSE daemon
-     */
-    public FrontEnd(Exec exec, Path folder, boolean kernel, StorageDaemon daemon) {
-        this.exec = exec;
-        this.folder = folder;
-        this.kernel = kernel;
-        this.daemon = daemon;
-    }
 
     /** The core daemon's NBD socket. */
     public Path socket() {
@@ -55,7 +42,7 @@ public final class FrontEnd {
 
     /** The device or file that exposes the volume. */
     public Path disk() {
-        return devices.of(socket()).orElse(file());
+        return DEVICES.of(socket()).orElse(file());
     }
 
     private Path file() {
@@ -64,12 +51,12 @@ public final class FrontEnd {
 
     /** Whether the front end is forwarding requests. */
     public boolean running() throws HostException {
-        return daemon.running() || devices.isConnected(socket());
+        return daemon.running() || DEVICES.isConnected(socket());
     }
 
     /** Whether the host has the volume as a device or file, even if its requests are waiting for the core daemon. */
     public boolean isPresent() {
-        return daemon.running() || devices.of(socket()).isPresent();
+        return daemon.running() || DEVICES.of(socket()).isPresent();
     }
 
     /**
@@ -100,8 +87,8 @@ public final class FrontEnd {
             return;
         }
         Mounts.clearDead(exec, file(), call);
-        if (devices.of(socket()).isPresent()) {
-            devices.connect(socket(), CoreDaemon.NODE, call);
+        if (DEVICES.of(socket()).isPresent()) {
+            DEVICES.connect(socket(), CoreDaemon.NODE, call);
             return;
         }
         if (wantsDevice(volume) && isDevice(call)) {
@@ -133,7 +120,7 @@ public final class FrontEnd {
             if (!NbdDevices.usable(exec, call)) {
                 return false;
             }
-            devices.connect(socket(), CoreDaemon.NODE, call);
+            DEVICES.connect(socket(), CoreDaemon.NODE, call);
             return true;
         } catch (HostException e) {
             LOG.warn("{} is served through FUSE, which is slower: {}", folder, e.getMessage());
@@ -173,7 +160,7 @@ public final class FrontEnd {
 
     /** Fails all pending and future requests, although the volume may still be mounted. */
     public void abort(Call call) throws HostException {
-        Optional<Path> device = devices.of(socket());
+        Optional<Path> device = DEVICES.of(socket());
         if (device.isPresent()) {
             NbdDevices.fail(device.get());
         }
@@ -183,6 +170,6 @@ public final class FrontEnd {
 
     /** Disconnects the device to drop the kernel's cache, because another primary may have changed the data. */
     public void forget(Call call) throws HostException {
-        devices.disconnect(socket(), call);
+        DEVICES.disconnect(socket(), call);
     }
 }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
@@ -21,6 +22,18 @@ public final class FrontEndNeeds {
     public FrontEndNeeds(Exec exec, boolean kernelNbd) {
         this.exec = exec;
         this.kernelNbd = kernelNbd;
+    }
+
+    /** The missing prerequisites for serving a volume that has no pool. */
+    public List<Lack> lacks() {
+        Map<String, String> tools = Map.of(
+                "qemu-storage-daemon", "qemu-system-common",
+                "qemu-io", "qemu-utils",
+                "setsid", "util-linux",
+                "blkid", "util-linux",
+                "wipefs", "util-linux");
+        return Stream.concat(Tools.lacks(tools, true).stream(), fuseLack(false).stream())
+                .toList();
     }
 
     /** The missing prerequisites of the kernel's NBD client. Without it, volumes are served through FUSE. */

@@ -16,20 +16,15 @@ import sfo.ops.volume.qemu.rules.Job;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
 
-/** The background jobs of the core daemon: the mirror job, and copies of the ranges marked in a bitmap. */
-public final class MirrorJobs {
+/**
+ * The background jobs of the core daemon: the mirror job, and copies of the ranges marked in a bitmap.
+ *
+ * @param limit the maximum resync rate in bytes per second; 0 for no limit
+ */
+public record MirrorJobs(StorageDaemon daemon, long limit) {
     private static final String JOB = "mirror";
     private static final Duration POLL = Duration.ofMillis(2);
     private static final Duration SLOWEST_POLL = Duration.ofMillis(200);
-
-    private final StorageDaemon daemon;
-    private final long limit;
-
-    /** @param limit the maximum resync rate in bytes per second; 0 for no limit */
-    public MirrorJobs(StorageDaemon daemon, long limit) {
-        this.daemon = daemon;
-        this.limit = limit;
-    }
 
     /** Starts the mirror job, with a full copy if {@code everything} is set. */
     public void startMirror(boolean everything, Volume.Mode mode, Call call) throws HostException {

@@ -42,7 +42,6 @@ public final class Qmp implements AutoCloseable {
     private final AtomicLong ids = new AtomicLong();
     private final Map<Long, CompletableFuture<JsonNode>> waiting = new ConcurrentHashMap<>();
     private final CompletableFuture<JsonNode> greeting = new CompletableFuture<>();
-    private volatile boolean open = true;
 
     private Qmp(Path socket, SocketChannel channel, Consumer<JsonNode> events) {
         this.socket = socket;
@@ -68,7 +67,7 @@ public final class Qmp implements AutoCloseable {
     }
 
     boolean isOpen() {
-        return open;
+        return channel.isOpen();
     }
 
     /**
@@ -97,7 +96,7 @@ public final class Qmp implements AutoCloseable {
     }
 
     private synchronized void send(Map<String, ?> message) throws IOException {
-        if (!open) {
+        if (!isOpen()) {
             throw new IOException("connection closed");
         }
         ByteBuffer line = ByteBuffer.wrap((Json.text(message) + "\n").getBytes(StandardCharsets.UTF_8));
@@ -107,7 +106,7 @@ public final class Qmp implements AutoCloseable {
     }
 
     private JsonNode await(CompletableFuture<JsonNode> reply, Call call, String what) throws HostException {
-        if (!open) {
+        if (!isOpen()) {
             reply.completeExceptionally(new IOException("connection closed"));
         }
         try {
@@ -131,7 +130,6 @@ public final class Qmp implements AutoCloseable {
         } catch (IOException e) {
             why = e;
         }
-        open = false;
         greeting.completeExceptionally(why);
         for (CompletableFuture<JsonNode> reply : waiting.values()) {
             reply.completeExceptionally(why);
@@ -154,7 +152,6 @@ public final class Qmp implements AutoCloseable {
 
     @Override
     public void close() {
-        open = false;
         try {
             channel.close();
         } catch (IOException alreadyGone) {

@@ -68,20 +68,23 @@ public sealed class StorageDaemon permits CoreDaemon {
     final Path folder;
     private final String name;
     private final Consumer<JsonNode> events;
+    private final Path socket;
+    private final Path pidFile;
+    private final Path log;
     private final PidFile identity;
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable Qmp connection;
 
-    /**
-     * @param folder the directory for its socket, pid file and log: {@code name.qmp}, {@code name.pid},
-     *     {@code name.log}
-     */
+    /** @param folder the directory for its socket, pid file and log */
     public StorageDaemon(Exec exec, Path folder, String name, Consumer<JsonNode> events) {
         this.exec = exec;
         this.folder = folder;
         this.name = name;
         this.events = events;
-        this.identity = new PidFile(pidFile(), this::isOurs);
+        this.socket = folder.resolve(name + ".qmp");
+        this.pidFile = folder.resolve(name + ".pid");
+        this.log = folder.resolve(name + ".log");
+        this.identity = new PidFile(pidFile, this::isOurs);
     }
 
     public boolean running() {
@@ -144,18 +147,17 @@ public sealed class StorageDaemon permits CoreDaemon {
         }
         Io.TERSE.run("cannot prepare " + folder, () -> {
             Files.createDirectories(folder);
-            for (Path left : List.of(pidFile(), monitor(), log())) {
+            for (Path left : List.of(pidFile, socket, log)) {
                 Files.deleteIfExists(left);
             }
         });
         List<String> argv = new ArrayList<>(List.of(TOOL));
         argv.addAll(arguments);
-        argv.addAll(List.of("--chardev", "socket,id=monitor,server=on,wait=off,path=" + escaped(monitor())));
-        argv.addAll(
-                List.of("--monitor", "chardev=monitor", "--pidfile", pidFile().toString()));
+        argv.addAll(List.of("--chardev", "socket,id=monitor,server=on,wait=off,path=" + escaped(socket)));
+        argv.addAll(List.of("--monitor", "chardev=monitor", "--pidfile", pidFile.toString()));
         long begun = System.nanoTime();
         startAsIoFlusher(argv, environment);
-        while (!Files.exists(monitor()) || !running()) {
+        while (!Files.exists(socket) || !running()) {
             call.check("starting " + TOOL + ", the " + name + " daemon in " + folder);
             if (System.nanoTime() - begun > HEALTHY.toNanos() && all().isEmpty()) {
                 throw new HostException(
@@ -177,7 +179,7 @@ public sealed class StorageDaemon permits CoreDaemon {
                 LOG.info("{} may hang when memory runs out: the agent does not have CAP_SYS_RESOURCE", folder);
             }
             try {
-                exec.daemon(argv, variables, log());
+                exec.daemon(argv, variables, log);
             } finally {
                 Native.startsDisks(false);
             }
@@ -201,7 +203,7 @@ public sealed class StorageDaemon permits CoreDaemon {
         try {
             Qmp current = connection;
             if (current == null || !current.isOpen()) {
-                current = Qmp.connect(monitor(), call, events);
+                current = Qmp.connect(socket, call, events);
                 connection = current;
                 pid().ifPresent(StorageDaemon::protectFromMemoryPressure);
             }
@@ -295,9 +297,9 @@ public sealed class StorageDaemon permits CoreDaemon {
             }
         }
         Io.TERSE.run("cannot clear " + folder, () -> {
-            Files.deleteIfExists(pidFile());
+            Files.deleteIfExists(pidFile);
             identity.forget();
-            Files.deleteIfExists(monitor());
+            Files.deleteIfExists(socket);
         });
     }
 
@@ -317,28 +319,16 @@ public sealed class StorageDaemon permits CoreDaemon {
 
     public String lastWords() {
         try {
-            String text = new String(Files.readAllBytes(log()), StandardCharsets.UTF_8).strip();
+            String text = new String(Files.readAllBytes(log), StandardCharsets.UTF_8).strip();
             return text.isEmpty() ? "no output" : text.substring(Math.max(0, text.length() - 500));
         } catch (IOException e) {
-            return "no log at " + log();
+            return "no log at " + log;
         }
     }
 
     /** Escapes commas for a key=value argument of QEMU. */
     static String escaped(Path path) {
         return path.toString().replace(",", ",,");
-    }
-
-    private Path monitor() {
-        return folder.resolve(name + ".qmp");
-    }
-
-    private Path pidFile() {
-        return folder.resolve(name + ".pid");
-    }
-
-    private Path log() {
-        return folder.resolve(name + ".log");
     }
 
     private List<ProcessHandle> all() {
@@ -350,7 +340,7 @@ public sealed class StorageDaemon permits CoreDaemon {
     private boolean isOurs(long pid) {
         try {
             String line = Files.readString(Path.of("/proc/" + pid + "/cmdline"), StandardCharsets.ISO_8859_1);
-            if (!line.startsWith(TOOL + "\0") || !line.contains("\0--pidfile\0" + pidFile() + "\0")) {
+            if (!line.startsWith(TOOL + "\0") || !line.contains("\0--pidfile\0" + pidFile + "\0")) {
                 return false;
             }
             String stat = Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1);

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
@@ -183,14 +182,10 @@ public record BackingGuard(
 
     public boolean isOpenByDaemon() throws HostException {
         OptionalLong pid = core.pid();
-        if (pid.isEmpty()) {
-            return false;
-        }
-        try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid.getAsLong() + "/fd"))) {
-            return descriptors.anyMatch(this::isBacking);
-        } catch (IOException e) {
-            throw new HostException("cannot list the open files of volume " + file.volume + ": " + e.getMessage(), e);
-        }
+        String failure = "cannot list the open files of volume " + file.volume;
+        return pid.isPresent()
+                && Io.TERSE.list(failure, Path.of("/proc/" + pid.getAsLong() + "/fd"), "*").stream()
+                        .anyMatch(this::isBacking);
     }
 
     private boolean isBacking(Path descriptor) {

@@ -17,10 +17,6 @@ public record Backings(String appliance, Path data) {
         return new Backing(path, volume);
     }
 
-    public boolean hasDefaultBacking(Volume volume) {
-        return volume.backing().getOrDefault(appliance, "").isEmpty();
-    }
-
     private Path images(String group) {
         return data.resolve("volumes").resolve(group);
     }

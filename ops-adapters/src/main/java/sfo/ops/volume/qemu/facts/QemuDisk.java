@@ -1,11 +1,14 @@
 package sfo.ops.volume.qemu.facts;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskProbe;
@@ -67,6 +70,21 @@ public record QemuDisk(
         return volume.withBytes(Math.max(volume.bytes(), file.need().volume().bytes()));
     }
 
+    /** Throws if another volume uses the path, even if its backing is a file or is not currently locked. */
+    public void needNoOtherVolume(Path path) throws HostException {
+        for (RecordFile other : RecordFile.all(backings.records())) {
+            if (other.group.equals(file.group) && other.volume.equals(file.volume)) {
+                continue;
+            }
+            Path used = backings.backing(other.group, other.need().volume()).path();
+            Io.TERSE.run("cannot compare " + path + " with " + used, () -> {
+                if (Files.exists(used) && Files.exists(path) && Files.isSameFile(used, path)) {
+                    throw new HostException(path + " is the backing storage of volume " + other);
+                }
+            });
+        }
+    }
+
     public void onCutOff(DiskProbe disk) {
         failedDisk.set(Optional.of(disk));
     }
@@ -113,6 +131,33 @@ public record QemuDisk(
         Volume sized = file.need().volume();
         return disk.inspect(sized)
                 .filter(any -> disk.isShortFile(sized) || core.pid().stream().allMatch(disk::isOpenIn));
+    }
+
+    /** Like {@link Backing#sums}, but also records a disk read error. Needs no lock. */
+    public List<Long> sums(Volume volume, long first, int count, Call call) throws HostException {
+        try {
+            return backing(volume).sums(first, count, call);
+        } catch (HostException e) {
+            // Subclasses of IOException indicate a failed open or an interrupt, not a disk error.
+            if (e.getCause() instanceof IOException cause && cause.getClass() == IOException.class) {
+                errors.record(backing(volume).path(), Failure.READ, cause.getMessage() + " on a read");
+            }
+            throw e;
+        }
+    }
+
+    /** Counts only the errors that have been collected. */
+    public boolean hasReadErrors(Volume volume) {
+        return errors.has(backing(volume).path(), Failure.READ);
+    }
+
+    public void onResynced(Volume volume) {
+        errors.onResynced(backing(volume).path());
+    }
+
+    /** Whether a FUSE daemon may still be repeating a read that has failed. */
+    public boolean retriesReads(Call call) throws HostException {
+        return fuse.running() && hasFailed(file.need().volume(), Failure.READ, call);
     }
 
     /** Whether the disk has failed a request of this kind, and has not been proved to work since. */

@@ -6,17 +6,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.Native;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
-import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.CopyFacts;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
@@ -88,8 +87,9 @@ public final class QemuObserver {
         return new CopyFacts(record, RecordStamps.now(), BOOT, file.lastAlive(record), core.running(), connected);
     }
 
-    public Bitmaps bitmaps(Call call) throws HostException {
-        return new Bitmaps(core.bitmaps(call));
+    /** The daemon's I/O so far. The counters of the disk below a backing file would include its other users. */
+    public long progress() {
+        return core.pid().stream().map(IoCounters::ofProcess).sum();
     }
 
     /**
@@ -210,15 +210,6 @@ public final class QemuObserver {
 
     public void detail(String text) {
         detail = text;
-    }
-
-    /** The number of bytes that the replica may lack; 0 if unknown. */
-    public long behind(Call call) throws HostException {
-        Map<String, Long> bitmaps = core.bitmaps(call);
-        Long orderly = bitmaps.get(Bitmaps.ORDERLY);
-        return orderly != null
-                ? orderly
-                : bitmaps.values().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
     /** Probes the connection. Returns whether the peer has been heard recently. */

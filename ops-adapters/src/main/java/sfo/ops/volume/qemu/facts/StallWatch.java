@@ -1,17 +1,20 @@
 package sfo.ops.volume.qemu.facts;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 import sfo.protocol.model.Timings;
 
 /**
  * Detects a replica that stays connected but completes no request. TCP timeouts miss this: a host with a hung disk still
- * answers keepalives, and QEMU reconnects endlessly over a path that drops only large packets. Times are monotonic
- * nanoseconds.
+ * answers keepalives, and QEMU reconnects endlessly over a path that drops only large packets. Also spaces out
+ * resyncs that keep stalling or failing. Times are monotonic nanoseconds.
  */
 public final class StallWatch {
     private static final Duration REMEMBERED = Duration.ofMinutes(10);
     private static final Duration PAUSE = Duration.ofMinutes(1);
+    private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
+    private static final Duration LONGEST_RETRY = Duration.ofSeconds(30);
 
     private String connection = "";
     private long transferred;
@@ -19,6 +22,8 @@ public final class StallWatch {
     private OptionalLong lastStall = OptionalLong.empty();
     private OptionalLong usedAt = OptionalLong.empty();
     private OptionalLong wokenAt = OptionalLong.empty();
+    private OptionalLong lastFailure = OptionalLong.empty();
+    private long retryNanos;
     private boolean repeated;
     private boolean stalled;
 
@@ -67,9 +72,26 @@ public final class StallWatch {
         return isWithin(lastStall, REMEMBERED, now);
     }
 
-    /** Whether to postpone the next resync, because each failing attempt stalls clients again. */
-    public boolean shouldPause(long now) {
-        return repeated && isWithin(lastStall, PAUSE, now);
+    /** Records a failed resync. The first failure is retried at once. The pause then doubles from one second. */
+    public void onResyncFailed(long now) {
+        retryNanos =
+                lastFailure.isEmpty() ? 0 : Math.clamp(2 * retryNanos, FIRST_RETRY.toNanos(), LONGEST_RETRY.toNanos());
+        lastFailure = OptionalLong.of(now);
+    }
+
+    public void forgetFailures() {
+        lastFailure = OptionalLong.empty();
+    }
+
+    /** Why to postpone the next resync. Each failing attempt reads the primary's disk, or stalls clients again. */
+    public Optional<String> whyPause(long now) {
+        if (isWithin(lastFailure, Duration.ofNanos(retryNanos), now)) {
+            return Optional.of("the resync failed repeatedly; the next attempt follows within "
+                    + LONGEST_RETRY.toSeconds() + " s");
+        }
+        return repeated && isWithin(lastStall, PAUSE, now)
+                ? Optional.of("the replica stalled repeatedly; the next attempt follows within a minute")
+                : Optional.empty();
     }
 
     public void endPause() {

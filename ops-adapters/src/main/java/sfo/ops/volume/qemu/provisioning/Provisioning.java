@@ -29,7 +29,6 @@ import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
-import sfo.ops.volume.qemu.facts.Backings;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.VoteHold;
 import sfo.ops.volume.qemu.rules.ProvisioningRules;
@@ -46,17 +45,13 @@ import sfo.protocol.model.Volume;
 
 /**
  * Creates, enlarges and removes the backing storage and the record of one volume, as {@link ProvisioningRules} decides.
- *
- * @param keeping keeps the backing from being formatted or deleted
  */
 public record Provisioning(
         Exec exec,
         Zfs zfs,
         FrontEndNeeds needs,
-        Backings backings,
         RecordFile file,
         Path folder,
-        MarkerFile keeping,
         CoreDaemon core,
         FrontEnd front,
         VoteHold vote,
@@ -66,9 +61,15 @@ public record Provisioning(
         BackingProtection protection,
         QemuLink link,
         Function<Volume, OlderCopy> older) {
+    /** Keeps the backing from being formatted or deleted. */
+    private MarkerFile keeping() {
+        return new MarkerFile(file.sibling("keep"), "The agent did not create this volume's data.");
+    }
+
     private ProvisioningRules rules(Volume volume) throws HostException {
         MirrorRecord fresh = MirrorRecord.fresh(file.group, volume).as(Role.IDLE, Sync.NEW, RecordStamps.now());
-        return new ProvisioningRules(file.record(), fresh, core.running(), front.running(), keeping.isSet());
+        return new ProvisioningRules(
+                file.record(), fresh, core.running(), front.running(), keeping().isSet());
     }
 
     private boolean isIntact(Volume volume, Call call) throws HostException {
@@ -88,9 +89,9 @@ public record Provisioning(
     public void create(Volume volume, Call call) throws HostException {
         needCreatable(volume, call);
         boolean intact = isIntact(volume, call);
-        execute(rules(volume).create(intact), volume, call);
+        ProvisioningRules rules = rules(volume);
+        execute(rules.create(intact), volume, call);
         if (!intact) {
-            ProvisioningRules rules = rules(volume);
             try {
                 execute(rules.allocate(Files.notExists(local.backing(volume).path())), volume, call);
             } catch (HostException e) {
@@ -102,7 +103,7 @@ public record Provisioning(
 
     public void recover(Volume volume, Call call) throws HostException {
         checkRecoverable(volume, call);
-        execute(rules(volume).recover(backings.hasDefaultBacking(volume)), volume, call);
+        execute(rules(volume).recover(local.appliance()), volume, call);
     }
 
     public void checkRecoverable(Volume volume, Call call) throws HostException {
@@ -165,7 +166,7 @@ public record Provisioning(
                     volume.fileSystem(),
                     label.map(pool -> new ExistingData.Pool(pool.name(), pool.onDevice())));
         }
-        needNoOtherVolume(device);
+        local.needNoOtherVolume(device);
         protection.unlock(device, call);
         // Put the temporary mount point beside the volume's directory, not inside it. That directory may not exist yet,
         // and must not be left behind if the device is refused.
@@ -185,7 +186,7 @@ public record Provisioning(
     private Optional<Volume> interrupted(Path device, Call call) throws HostException {
         return file.record()
                 .map(MirrorRecord::volume)
-                .filter(volume -> keeping.isSet()
+                .filter(volume -> keeping().isSet()
                         && local.backing(volume).path().equals(device)
                         && local.guard(volume).fault(call).isEmpty());
     }
@@ -207,7 +208,7 @@ public record Provisioning(
     }
 
     public void abandon(Volume volume, Call call) throws HostException {
-        if (keeping.isSet()) {
+        if (keeping().isSet()) {
             destroy(volume, call);
         }
     }
@@ -237,11 +238,11 @@ public record Provisioning(
                 link.mend();
             }
             case END_PROTECTION -> protection.end(call);
-            case MARK_KEPT -> keeping.set();
+            case MARK_KEPT -> keeping().set();
             case RECORD_IDENTITY -> local.guard(volume).record(call);
             case FORGET_BACKING -> {
                 local.guard(volume).forget();
-                keeping.clear();
+                keeping().clear();
             }
             case RELEASE_SPACE -> {
                 older.apply(volume).drop(call);
@@ -250,14 +251,14 @@ public record Provisioning(
             case EXTEND_FILE -> backing.make();
             case RESERVE_SPACE -> local.reservation(volume).make(call);
             case ZERO_NEW_PART -> {
-                String length = "--length=" + (volume.bytes() - from);
+                String path = backing.path().toString();
                 exec.need(
                         call,
                         "fallocate",
                         "--zero-range",
                         "--offset=" + from,
-                        length,
-                        backing.path().toString());
+                        "--length=" + (volume.bytes() - from),
+                        path);
             }
             case REMOVE_FILE -> backing.remove();
             case FORGET_RECORD -> forgetRecord();
@@ -267,7 +268,7 @@ public record Provisioning(
 
     private void needUsable(Backing backing) throws HostException {
         backing.check();
-        needNoOtherVolume(backing.path());
+        local.needNoOtherVolume(backing.path());
         if (Files.exists(backing.path())) {
             protection.needOpenable(backing);
         }
@@ -281,22 +282,6 @@ public record Provisioning(
             Optional<String> fault =
                     file.record().flatMap(record -> local.guard(volume).fault(call));
             throw fault.isEmpty() ? hasData : new HostException(fault.get() + "; " + hasData.getMessage(), hasData);
-        }
-    }
-
-    /** Throws if another volume uses the path, even if its backing is a file or is not currently locked. */
-    private void needNoOtherVolume(Path path) throws HostException {
-        for (RecordFile other : RecordFile.all(backings.records())) {
-            if (other.group.equals(file.group) && other.volume.equals(file.volume)) {
-                continue;
-            }
-            Path used = backings.backing(other.group, other.need().volume()).path();
-            Io.TERSE.run("cannot compare " + path + " with " + used, () -> {
-                if (Files.exists(used) && Files.exists(path) && Files.isSameFile(used, path)) {
-                    throw new HostException(
-                            path + " is the backing storage of volume " + other.group + "/" + other.volume);
-                }
-            });
         }
     }
 
@@ -341,7 +326,7 @@ public record Provisioning(
         forgetRecord();
         local.guard(volume).forget();
         vote.set(false);
-        keeping.clear();
+        keeping().clear();
         // Remove sockets, logs and pid files, but do not descend into what may be a mount.
         if (Files.isDirectory(folder)) {
             Io.TERSE.run("cannot remove " + folder, () -> {

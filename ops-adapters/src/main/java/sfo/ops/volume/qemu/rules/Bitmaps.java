@@ -24,6 +24,11 @@ public record Bitmaps(Map<String, Long> dirtyBytes) {
         return "since-" + session;
     }
 
+    /** The number of bytes that the replica may lack; 0 if unknown. */
+    public long behind() {
+        return dirtyBytes.getOrDefault(ORDERLY, dirtyBytes.values().stream().reduce(0L, Long::max));
+    }
+
     boolean has(String name) {
         return dirtyBytes.containsKey(name);
     }

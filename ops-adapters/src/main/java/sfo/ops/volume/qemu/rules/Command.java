@@ -1,5 +1,7 @@
 package sfo.ops.volume.qemu.rules;
 
+import sfo.ops.volume.engine.Decision;
+
 /**
  * One action on a volume's daemons or disk. Commands take the volume and the target from the record of their
  * {@link Decision}.
@@ -85,7 +87,7 @@ public sealed interface Command {
         /** Drops the older copy, unless it is still being saved for an interrupted resync. */
         RESUME_OLDER_COPY,
         DROP_OLDER_COPY,
-        /** Writes the saved blocks back, and records the replica as outdated. */
+        /** Writes the saved blocks back. */
         RESTORE_OLDER_COPY;
 
         @Override

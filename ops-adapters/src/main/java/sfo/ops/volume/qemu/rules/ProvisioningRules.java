@@ -91,12 +91,10 @@ public record ProvisioningRules(
         return keep().run(Step.REMOVE_FILE, Step.FORGET_RECORD);
     }
 
-    /**
-     * Records a volume whose record was lost.
-     *
-     * @param defaultPath whether the backing is at the default path. Of any other, it is unknown whether the agent created it
-     */
-    public Decision<Step> recover(boolean defaultPath) {
+    /** Records a volume whose record was lost. Only a backing at the default path is known to be the agent's own. */
+    public Decision<Step> recover(String appliance) {
+        boolean defaultPath =
+                fresh.volume().backing().getOrDefault(appliance, "").isEmpty();
         return recorded.isPresent() ? keep() : recordData(keep().runIf(!defaultPath, Step.MARK_KEPT));
     }
 

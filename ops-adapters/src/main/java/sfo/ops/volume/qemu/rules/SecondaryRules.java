@@ -274,8 +274,20 @@ public final class SecondaryRules {
         return facts.keep().run(DROP_OLDER_COPY);
     }
 
-    /** Returns to the state from before an interrupted resync, if there is an older copy. */
-    public static Decision<Command> restoreOlderCopy(CopyFacts facts) {
-        return facts.keep().run(CLOSE_EXPORT, RESTORE_OLDER_COPY);
+    /** Precedes {@link #restoreOlderCopy}, because a daemon that hangs on it is killed and loses the older copy. */
+    public static Decision<Command> closeExport(CopyFacts facts) {
+        return facts.keep().run(CLOSE_EXPORT);
+    }
+
+    /**
+     * Returns to the state from before an interrupted resync. That undoes the primary's writes, so the session is forgotten
+     * first, and a returning primary compares the disks.
+     */
+    public static Decision<Command> restoreOlderCopy(CopyFacts facts, boolean exists) {
+        MirrorRecord unlinked = facts.record().linked("", UNKNOWN_BASE, Optional.empty());
+        MirrorRecord restored = unlinked.was(unlinked.role(), Sync.OUTDATED, unlinked.since(), unlinked.boot());
+        return exists
+                ? facts.store(unlinked).run(RESTORE_OLDER_COPY).store(restored).run(DROP_OLDER_COPY)
+                : facts.keep();
     }
 }

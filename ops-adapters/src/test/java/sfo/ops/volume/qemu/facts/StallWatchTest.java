@@ -30,11 +30,11 @@ class StallWatchTest {
             watch.reset();
             watch.sample("one", 5, true, start * SECOND);
             assertThat(watch.sample("one", 5, true, (start + 4) * SECOND)).isTrue();
-            assertThat(watch.shouldPause((start + 10) * SECOND)).isEqualTo(start > 0);
+            assertThat(watch.whyPause((start + 10) * SECOND).isPresent()).isEqualTo(start > 0);
         }
-        assertThat(watch.shouldPause(90 * SECOND)).isFalse();
+        assertThat(watch.whyPause(90 * SECOND)).isEmpty();
         watch.endPause();
-        assertThat(watch.shouldPause(30 * SECOND)).isFalse();
+        assertThat(watch.whyPause(30 * SECOND)).isEmpty();
     }
 
     @Test
@@ -43,5 +43,22 @@ class StallWatchTest {
         for (int i = 0; i <= 34; i++) {
             assertThat(watch.sample("one", 6, true, (600 + i) * SECOND)).isEqualTo(i == 34);
         }
+    }
+
+    @Test
+    void thePauseAfterFailuresGrowsToItsLimitAndEndsWithASuccess() {
+        StallWatch watch = new StallWatch();
+        long now = -50 * SECOND;
+        assertThat(watch.whyPause(now)).isEmpty();
+        for (int seconds : List.of(0, 1, 2, 4, 8, 16, 30, 30)) {
+            watch.onResyncFailed(now);
+            assertThat(watch.whyPause(now + Math.max(0, seconds * SECOND - 1)).isPresent())
+                    .isEqualTo(seconds > 0);
+            now += seconds * SECOND;
+            assertThat(watch.whyPause(now)).isEmpty();
+        }
+        watch.forgetFailures();
+        watch.onResyncFailed(now);
+        assertThat(watch.whyPause(now)).isEmpty();
     }
 }
