@@ -177,7 +177,11 @@ final class Agents {
 
     /** Starts a planned move, if the pre-flight checks pass. */
     void move() {
-        moving = owner.mounted
+        moving = isReadyToChange();
+    }
+
+    private boolean isReadyToChange() {
+        return owner.mounted
                 && attempt(owner.engine::examine)
                 && attempt(owner.peer().engine::examine)
                 && isReplicating();
@@ -195,6 +199,17 @@ final class Agents {
         passClaim();
         if (!attempt(() -> handover = giver.engine.openTarget(claim, true))) {
             passClaim();
+        }
+    }
+
+    /** Grows the volume, if the pre-flight checks pass and the file system can be frozen. The next tick serves it again. */
+    void grow() {
+        boolean frozen = owner.daemon != null && !owner.daemon.isWriteWaiting();
+        if (frozen && isReadyToChange()) {
+            owner.mounted = false;
+            if (attempt(owner.engine::grow)) {
+                Property.COPIES_ARE_EQUAL.require(pair.haveSameWrites(), pair);
+            }
         }
     }
 

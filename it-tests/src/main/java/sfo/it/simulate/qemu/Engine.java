@@ -10,6 +10,7 @@ import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Command;
 import sfo.ops.volume.qemu.rules.CopyFacts;
 import sfo.ops.volume.qemu.rules.ExportName;
+import sfo.ops.volume.qemu.rules.GrowthRules;
 import sfo.ops.volume.qemu.rules.Job;
 import sfo.ops.volume.qemu.rules.PrimaryRules;
 import sfo.ops.volume.qemu.rules.ResyncRules;
@@ -91,7 +92,7 @@ final class Engine {
         if (machine.record.role() == Role.SECONDARY) {
             execute(SecondaryRules.observe(facts(), connected, everLinked));
         } else if (machine.record.role() == Role.PRIMARY && daemon != null && (resync == null || !connected)) {
-            stopResync();
+            execute(ResyncRules.stop(facts()));
             CopyFacts facts = facts();
             execute(PrimaryRules.observe(
                     facts,
@@ -117,14 +118,14 @@ final class Engine {
         examine();
         machine.mounted = false;
         if (machine.record.role() == Role.PRIMARY) {
-            stopResync();
+            execute(RoleRules.prepareToDemote(facts(), false, false));
             if (machine.daemon != null && machine.record.sync() == Sync.REPLICATING) {
                 disconnect();
             }
             execute(RoleRules.demote(facts(), served, bitmaps()));
         }
         if (machine.daemon != null && machine.daemon.servesClients) {
-            machine.killDaemon();
+            execute(RoleRules.stopServing(facts(), false, false, machine.diskFails));
         }
     }
 
@@ -165,6 +166,30 @@ final class Engine {
     void stopWaiting() throws Refused {
         examine();
         execute(PrimaryRules.stopWaiting(facts()));
+    }
+
+    /** Restarts both daemons with a larger size. The caller has paused the clients, and serves them again. */
+    void grow() throws Refused {
+        MirrorRecord before = machine.record;
+        execute(GrowthRules.pause(facts()));
+        try {
+            needReplicating();
+            disconnect();
+            execute(GrowthRules.restart(facts(), pair.volume.withBytes(2 * pair.volume.bytes()), before.session()));
+            connect(before.claim(), machine.peer().engine.reopen(before.claim(), before.session()), true);
+            needReplicating();
+        } catch (Refused e) {
+            if (runs) {
+                execute(GrowthRules.fail(facts()));
+            }
+            throw e;
+        }
+    }
+
+    private void needReplicating() throws Refused {
+        if (state().sync() != Sync.REPLICATING) {
+            throw new Refused("the replica is not up to date");
+        }
     }
 
     /** Lets the resync thread run for one round. */
@@ -209,6 +234,12 @@ final class Engine {
                         ? SecondaryRules.openEqual(facts(), request, machine.unchanged)
                         : SecondaryRules.open(facts(), request, disk));
         return ExportName.target(machine.record, machine.name);
+    }
+
+    private Target reopen(Claim claim, String link) throws Refused {
+        examine();
+        execute(SecondaryRules.admitReopening(facts(), link));
+        return openTarget(claim, true);
     }
 
     private void targetBegins(Claim claim, Target target) throws Refused {
@@ -273,6 +304,12 @@ final class Engine {
             case SERVE -> {
                 machine.flush();
                 machine.startDaemon().servesClients = true;
+            }
+            case STOP_SERVING -> daemon().servesClients = false;
+            case STOP_DAEMONS -> machine.killDaemon();
+            case START_DAEMON -> {
+                machine.killDaemon();
+                machine.startDaemon();
             }
             case CONNECT -> {
                 writesHeld = false;

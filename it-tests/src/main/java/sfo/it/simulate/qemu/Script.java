@@ -13,6 +13,8 @@ enum Script {
     /** The link is ended on request, and the replica catches up while the client writes. */
     RESYNC,
     MOVE,
+    /** Both daemons are restarted with a larger size, and the link continues without a resync. */
+    GROWTH,
     /** The owner is fenced after a long period of writing. It is switched on again when the standby has served. */
     FAILOVER;
 
@@ -50,6 +52,15 @@ enum Script {
                         }),
                         TICK,
                         TICK,
+                        WRITE);
+            case GROWTH ->
+                List.of(
+                        new Step<>("write and grow", agents -> {
+                            agents.pair.write();
+                            agents.grow();
+                        }),
+                        TICK,
+                        WRITE,
                         WRITE);
             case FAILOVER ->
                 List.of(

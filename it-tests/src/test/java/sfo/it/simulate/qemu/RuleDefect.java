@@ -28,6 +28,7 @@ enum RuleDefect implements Pair.Mutation {
     TRUSTS_A_READY_JOB(Setup.TIMING, Script.RESYNC, COPIES_ARE_EQUAL),
     RESTORED_REPLICA_KEEPS_ITS_SESSION(Setup.TIMING, Script.RESYNC, COPIES_ARE_EQUAL),
     MARKS_COPIES_EQUAL_BEFORE_THE_LAST_WRITE(Setup.ASYNCHRONOUS, Script.MOVE, COPIES_ARE_EQUAL),
+    GROWS_WITHOUT_DELIVERING_THE_LAST_WRITE(Setup.ASYNCHRONOUS, Script.GROWTH, COPIES_ARE_EQUAL),
     STORES_AN_OFFER_BEFORE_CLOSING_THE_OLD_EXPORT(Setup.TIMING, Script.FAILOVER, PAIR_RECOVERS),
     LOST_REPLICA_STAYS_CONNECTED(Setup.TIMING, Script.MOVE, PAIR_RECOVERS),
     DEMOTION_FORGETS_A_BLOCKING_LINK(Setup.BLOCK, Script.MOVE, PAIR_RECOVERS);
@@ -65,6 +66,7 @@ enum RuleDefect implements Pair.Mutation {
                                 next,
                                 except(commands(correct), Kind.ADD_BITMAP))
                         : correct;
+            case GROWS_WITHOUT_DELIVERING_THE_LAST_WRITE -> without(correct, Kind.DRAIN_MIRROR);
             case STORES_AN_OFFER_BEFORE_CLOSING_THE_OLD_EXPORT ->
                 commands(correct).stream().anyMatch(command -> command.kind() == Kind.OPEN_EXPORT)
                         ? decision(

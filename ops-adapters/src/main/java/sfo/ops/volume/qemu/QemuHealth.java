@@ -17,9 +17,9 @@ import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.ErrorHold;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
-import sfo.ops.volume.qemu.facts.LinkEvidence;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
+import sfo.ops.volume.qemu.facts.WriteHold;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Fault;
@@ -40,7 +40,7 @@ record QemuHealth(
         FrontEnd front,
         ErrorHold errorHold,
         DiskErrors errors,
-        LinkEvidence evidence,
+        WriteHold hold,
         QemuDisk local,
         QemuObserver observer,
         QemuInspection inspection,
@@ -225,7 +225,7 @@ record QemuHealth(
         front.abort(call);
         passErrors();
         observer.noteLink();
-        evidence.onStopped(System.nanoTime());
+        hold.onStopped(System.nanoTime());
         recordLastState();
         local.onCutOff(probe);
         core.kill(call);

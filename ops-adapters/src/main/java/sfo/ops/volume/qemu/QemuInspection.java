@@ -15,7 +15,6 @@ import sfo.ops.volume.qemu.commands.QemuHost;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
-import sfo.ops.volume.qemu.facts.LinkEvidence;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.qemu.facts.StallWatch;
@@ -48,7 +47,6 @@ record QemuInspection(
         VoteHold vote,
         WriteHold hold,
         StallWatch stalls,
-        LinkEvidence evidence,
         QemuDisk local,
         QemuObserver observer,
         BackingProtection protection,
@@ -76,7 +74,7 @@ record QemuInspection(
             examinePrimary(observer.connected() && !blocked, call);
             observer.onPrimaryExamined(hears);
         } else if (now.role() == Role.PRIMARY) {
-            evidence.onStopped(System.nanoTime());
+            hold.onStopped(System.nanoTime());
         }
     }
 
@@ -250,6 +248,6 @@ record QemuInspection(
                 && record.role() != Role.SECONDARY
                 && state.sync() != Sync.REPLICATING
                 && !record.volume().mirrorsAsynchronously()
-                && evidence.vouches(System.nanoTime());
+                && hold.vouches(System.nanoTime());
     }
 }

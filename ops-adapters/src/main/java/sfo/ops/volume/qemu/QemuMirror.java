@@ -55,7 +55,6 @@ import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.facts.Backings;
-import sfo.ops.volume.qemu.facts.LinkEvidence;
 import sfo.ops.volume.qemu.facts.QemuDisk;
 import sfo.ops.volume.qemu.facts.QemuObserver;
 import sfo.ops.volume.qemu.facts.StallWatch;
@@ -180,16 +179,15 @@ public final class QemuMirror extends EngineMirror<QemuMirror.Parts> implements 
         var hold = new WriteHold(folder.resolve("hold"));
         var vote = new VoteHold(file.sibling("hold"), folder.resolve("held"), lock.newCondition(), changed);
         var stalls = new StallWatch();
-        var evidence = new LinkEvidence();
         var failedDisk = new AtomicReference<Optional<DiskProbe>>(Optional.empty());
         var local = new QemuDisk(exec, backings, file, folder, core, fuse, front, failedRequests, errors, failedDisk);
-        var observer = new QemuObserver(file, core, jobs, vote, stalls, evidence, lookAfter);
+        var observer = new QemuObserver(file, core, jobs, vote, stalls, hold, lookAfter);
 
         var records = new Records(file, observer, errorHold, changed);
         var protection = new BackingProtection(exec, file, core, records, folder);
         var link = new QemuLink(
                 exec, file, core, jobs, vote, observer, () -> others.get().map(Parts::observer));
-        var daemons = new QemuDaemons(address, file, folder, core, front, errorHold, evidence, local, protection, link);
+        var daemons = new QemuDaemons(address, file, folder, core, front, errorHold, hold, local, protection, link);
         Function<Volume, OlderCopy> older =
                 volume -> new OlderCopy(exec, file, core, protection, local.backing(volume), local.keptFolder(volume));
         var host = new QemuHost(
@@ -214,10 +212,9 @@ public final class QemuMirror extends EngineMirror<QemuMirror.Parts> implements 
                 exec, zfs, needs, file, folder, core, front, vote, errors, local, records, protection, link, older);
 
         var inspection = new QemuInspection(
-                file, core, jobs, front, vote, hold, stalls, evidence, local, observer, protection, older, host);
+                file, core, jobs, front, vote, hold, stalls, local, observer, protection, older, host);
         var operations = new QemuOperations(
                 address, exec, file, core, jobs, front, vote, stalls, local, observer, protection, host, inspection);
-        var renewal = new KeyRenewal(file, core, keys, observer, inspection, operations, new AtomicReference<>());
         var upkeep = new QemuUpkeep(
                 needs,
                 told,
@@ -225,6 +222,7 @@ public final class QemuMirror extends EngineMirror<QemuMirror.Parts> implements 
                 lock,
                 file,
                 core,
+                keys,
                 fuse,
                 errorHold,
                 failedRequests,
@@ -235,8 +233,9 @@ public final class QemuMirror extends EngineMirror<QemuMirror.Parts> implements 
                 older,
                 host,
                 inspection,
-                renewal,
-                changed);
+                operations,
+                changed,
+                new AtomicReference<>());
         var set = new ReplicaSet(
                 lock, file, observer, inspection, () -> others.get().map(Parts::set), new AtomicReference<>());
         var growth =
@@ -250,7 +249,7 @@ public final class QemuMirror extends EngineMirror<QemuMirror.Parts> implements 
                 front,
                 errorHold,
                 errors,
-                evidence,
+                hold,
                 local,
                 observer,
                 inspection,

@@ -1,7 +1,6 @@
 package sfo.ops.volume.qemu;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
 import sfo.ops.api.Call;
@@ -73,9 +72,6 @@ record QemuOperations(
         QemuHost host,
         QemuInspection inspection)
         implements EngineMirror.Promoter {
-    /** How long after the link has ended a replica may still be reopened as identical to its primary. */
-    private static final Duration FRESH = Duration.ofSeconds(5);
-
     // --- Roles
 
     @Override
@@ -349,12 +345,7 @@ record QemuOperations(
     /** See {@link Growth#reopen}. */
     Target reopen(Volume volume, Claim claim, String link, Call call) throws HostException {
         inspection.examine(call);
-        MirrorRecord record = file.need();
-        boolean whole = record.sync() == Sync.REPLICATING || record.sync() == Sync.LOST;
-        boolean same = record.role() == Role.SECONDARY && record.session().equals(link);
-        if (!whole || !same || file.lastAlive(record).plus(FRESH).isBefore(Instant.now())) {
-            throw new HostException("the replica of volume " + file.volume + " may no longer be up to date");
-        }
+        host.execute(SecondaryRules.admitReopening(observer.facts(), link), call);
         return open(volume, claim, true, call);
     }
 

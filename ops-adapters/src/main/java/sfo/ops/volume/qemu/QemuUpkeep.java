@@ -2,12 +2,15 @@ package sfo.ops.volume.qemu;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -20,6 +23,7 @@ import sfo.ops.volume.qemu.commands.OlderCopy;
 import sfo.ops.volume.qemu.commands.QemuHost;
 import sfo.ops.volume.qemu.commands.Records;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
+import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.ErrorHold;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
 import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
@@ -48,6 +52,7 @@ record QemuUpkeep(
         VolumeLock lock,
         RecordFile file,
         CoreDaemon core,
+        DaemonKeys keys,
         StorageDaemon fuse,
         ErrorHold errorHold,
         FailedRequests failedRequests,
@@ -58,11 +63,16 @@ record QemuUpkeep(
         Function<Volume, OlderCopy> older,
         QemuHost host,
         QemuInspection inspection,
-        KeyRenewal renewal,
-        Runnable changed) {
+        QemuOperations operations,
+        Runnable changed,
+        AtomicReference<@Nullable Failure> renewalFailure) {
     private static final Logger LOG = LoggerFactory.getLogger(QemuUpkeep.class);
     static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration RETRY = Duration.ofSeconds(30);
+    private static final Duration NOTICE = Duration.ofDays(30);
+
+    record Failure(long nanos, String why) {}
 
     /** Does nothing while an operation holds the lock, because that updates the record itself. */
     void probe() {
@@ -74,7 +84,7 @@ record QemuUpkeep(
                 endRepeatedRead();
                 local.recordPendingErrors(Call.within(LIMIT));
                 core.sealUnrestrictedExport(Call.within(QemuObserver.TICK));
-                renewal.apply();
+                renewKeys();
                 watchOlderCopy();
                 protectBacking();
             });
@@ -135,6 +145,90 @@ record QemuUpkeep(
         }
     }
 
+    /**
+     * Loads renewed certificates into the daemons of volumes with the policy BLOCK. Those daemons reconnect by themselves,
+     * with the certificates that they last loaded. Other volumes need nothing: their agents create each link again.
+     */
+    private void renewKeys() throws HostException {
+        MirrorRecord record = file.record().orElse(null);
+        if (record == null || !hasOutdatedKeys(record)) {
+            renewalFailure.set(null);
+            return;
+        }
+        Failure last = renewalFailure.get();
+        if (last != null && System.nanoTime() - last.nanos() < RETRY.toNanos()) {
+            return;
+        }
+        try {
+            if (renew(record, Call.within(LIMIT))) {
+                LOG.info("The mirror of {} now uses the renewed certificate", file);
+            }
+        } catch (HostException e) {
+            String why = String.valueOf(e.getMessage());
+            if (last == null || !last.why().equals(why)) {
+                LOG.warn("The mirror of {} still uses the previous certificate: {}", file, why);
+            }
+            renewalFailure.set(new Failure(System.nanoTime(), why));
+        }
+    }
+
+    private boolean hasOutdatedKeys(MirrorRecord record) throws HostException {
+        boolean linked =
+                record.sync() == Sync.REPLICATING || record.sync() == Sync.BLOCKED || record.sync() == Sync.LOST;
+        return record.volume().onLinkLoss() == Volume.LinkLoss.BLOCK
+                && linked
+                && core.running()
+                && !keys.holdsCurrent(endpoint(record));
+    }
+
+    private static String endpoint(MirrorRecord record) {
+        return record.role() == Role.PRIMARY ? DaemonKeys.CLIENT : DaemonKeys.SERVER;
+    }
+
+    /**
+     * Loads the renewed certificate. A primary can change its connection only while the link is up. A replica can
+     * change its certificate only by closing its server, so it waits until the link is down anyway.
+     *
+     * @return false if the renewal must wait
+     */
+    private boolean renew(MirrorRecord record, Call call) throws HostException {
+        if (record.role() == Role.PRIMARY) {
+            inspection.examine(call);
+            boolean renewed = file.need().sync() == Sync.REPLICATING
+                    && observer.connected()
+                    && record.target().isPresent()
+                    && core.reconnectRemote(record.target().get(), call);
+            if (renewed) {
+                // Examine the volume again, because that sets the timeout on the new socket.
+                inspection.examine(call);
+            }
+            return renewed;
+        }
+        if (record.sync() != Sync.LOST
+                || observer.connected()
+                || !SecondaryRules.mayWait(observer.facts(), record.volume(), record.claim())) {
+            return false;
+        }
+        operations.openTarget(record.volume(), record.claim(), false, call);
+        return true;
+    }
+
+    /** Warns if the daemon could not be given the renewed certificate, and its current certificate expires soon. */
+    private Optional<Reason> keyFinding(String appliance) throws HostException {
+        Failure failure = renewalFailure.get();
+        if (failure == null) {
+            return Optional.empty();
+        }
+        Instant expiry = keys.heldExpiry(endpoint(file.need()));
+        return Instant.now().plus(NOTICE).isBefore(expiry)
+                ? Optional.empty()
+                : Optional.of(ReasonCode.CERTIFICATE_EXPIRING.warns(
+                        "the mirror of " + file + " on " + appliance
+                                + " still uses a certificate that is valid until " + expiry
+                                + ", and cannot reconnect after that: " + failure.why(),
+                        "run: sfo cdp resync " + file));
+    }
+
     /** Needs no lock. */
     List<Reason> findings(Volume volume, Call call) throws HostException {
         String appliance = local.appliance();
@@ -143,7 +237,7 @@ record QemuUpkeep(
                 .filter(lack -> volume.hasPool())
                 .map(lack -> ReasonCode.ADAPTER_LACKS.blocks(appliance + " lacks " + lack.what(), lack.mend()))
                 .ifPresent(reasons::add);
-        renewal.finding(appliance).ifPresent(reasons::add);
+        keyFinding(appliance).ifPresent(reasons::add);
         local.reservation(volume).finding(appliance, call).ifPresent(reasons::add);
         Optional<MirrorRecord> record = file.record();
         if (record.isPresent()) {

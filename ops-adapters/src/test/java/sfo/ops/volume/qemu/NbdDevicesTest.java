@@ -132,17 +132,17 @@ class NbdDevicesTest {
     void aCoreDaemonOffersFlushesAndDurableWrites() throws Exception {
         require(StorageDaemon.TOOL);
         Call call = call();
-        Path backing = Files.write(folder.resolve("backing"), new byte[1 << 20]);
+        Path backing = Files.write(folder.resolve("backing"), new byte[16 << 20]);
         Path socket = folder.resolve("nbd");
         CoreDaemon daemon = new CoreDaemon(
                 new Exec(), folder, event -> {}, new DaemonKeys(new Settings.Tls(folder, folder, folder), folder));
         try {
-            Volume volume = Samples.volume("tank", 1 << 20, Volume.FileSystem.EXT4);
+            Volume volume = Samples.volume("tank", 16 << 20, Volume.FileSystem.EXT4);
             daemon.start(CoreDaemon.arguments(new Backing(backing, volume), false), Map.of(), call);
             daemon.exportUnix(socket, call);
             try (KernelSocket client = KernelSocket.unix(socket)) {
                 NbdDevices.Export export = NbdDevices.hello(client, CoreDaemon.NODE);
-                assertThat(export.bytes()).isEqualTo(1 << 20);
+                assertThat(export.bytes()).isEqualTo(16 << 20);
                 assertThat(export.flags() & KNOWS_FLUSHES).isNotZero();
                 assertThat(export.flags() & KNOWS_DURABLE_WRITES).isNotZero();
             }

@@ -16,8 +16,8 @@ import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.ErrorHold;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
 import sfo.ops.volume.qemu.facts.BackingGuard;
-import sfo.ops.volume.qemu.facts.LinkEvidence;
 import sfo.ops.volume.qemu.facts.QemuDisk;
+import sfo.ops.volume.qemu.facts.WriteHold;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState.Sync;
@@ -35,7 +35,7 @@ public record QemuDaemons(
         CoreDaemon core,
         FrontEnd front,
         ErrorHold errorHold,
-        LinkEvidence evidence,
+        WriteHold hold,
         QemuDisk local,
         BackingProtection protection,
         QemuLink link) {
@@ -69,7 +69,7 @@ public record QemuDaemons(
     }
 
     void serve(Volume volume, Call call) throws HostException {
-        evidence.reset();
+        hold.onRestart();
         startCore(volume, call);
         if (!core.servesFront(call)) {
             core.stopExport(call); // A killed agent may have left an export.
@@ -117,7 +117,7 @@ public record QemuDaemons(
     }
 
     void openExport(Volume volume, String name, Call call) throws HostException {
-        evidence.reset();
+        hold.onRestart();
         startCore(volume, call);
         boolean writeThrough = volume.mode() == Volume.Mode.SYNCHRONOUS;
         String primary = file.need().claim().appliance();

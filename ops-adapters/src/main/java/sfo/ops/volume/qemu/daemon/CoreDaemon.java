@@ -139,12 +139,10 @@ public final class CoreDaemon extends StorageDaemon {
     public void exportTcp(String address, int port, String name, String primary, boolean durable, Call call)
             throws HostException {
         Map<String, Object> at = Map.of("type", "inet", "data", Map.of("host", address, "port", String.valueOf(port)));
+        Map<String, Object> tls = Map.of("tls-creds", DaemonKeys.OBJECT, "tls-authz", DaemonKeys.ADMITTED);
         DaemonKeys.admitOnly(this, primary, call);
         keys.use(this, DaemonKeys.SERVER, call, () -> {
-            execute(
-                    call,
-                    "nbd-server-start",
-                    Map.of("addr", at, "tls-creds", DaemonKeys.OBJECT, "tls-authz", DaemonKeys.ADMITTED));
+            execute(call, "nbd-server-start", with(tls, Map.of("addr", at)));
             addExport("nbd", TO_PRIMARY, NODE, Map.of("name", name, "writable", true, "writethrough", durable), call);
         });
     }
@@ -267,17 +265,11 @@ public final class CoreDaemon extends StorageDaemon {
         Map<String, Object> server =
                 Map.of("type", "inet", "host", target.host(), "port", String.valueOf(target.port()));
         Map<String, Object> where = Map.of("server", server, "export", target.export(), "discard", "unmap");
-        Map<String, Object> how = Map.of(
-                "open-timeout",
-                Timings.PRIMARY_TIMEOUT.toSeconds(),
-                "reconnect-delay",
-                wait,
-                "tls-creds",
-                DaemonKeys.OBJECT,
-                "tls-hostname",
-                Settings.Tls.MEMBER);
+        Map<String, Object> waits =
+                Map.of("open-timeout", Timings.PRIMARY_TIMEOUT.toSeconds(), "reconnect-delay", wait);
+        Map<String, Object> tls = Map.of("tls-creds", DaemonKeys.OBJECT, "tls-hostname", Settings.Tls.MEMBER);
         try {
-            addNode("nbd", name, with(where, how), call);
+            addNode("nbd", name, with(with(where, waits), tls), call);
         } catch (Qmp.Refused e) {
             throw new HostException(
                     "cannot connect to " + Endpoints.of(target.host(), target.port()) + ", export " + target.export()

@@ -1,7 +1,6 @@
 package sfo.ops.volume.qemu.facts;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,6 +13,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.Native;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.MirrorJobs;
 import sfo.ops.volume.qemu.rules.CopyFacts;
@@ -39,12 +39,7 @@ public final class QemuObserver {
     /** The mirror's connection: a socket of the core daemon. */
     public record Link(long pid, Native.Tcp tcp) {
         String socket() {
-            try {
-                return Files.readSymbolicLink(Path.of("/proc/" + pid + "/fd/" + tcp.fd()))
-                        .toString();
-            } catch (IOException closedMeanwhile) {
-                return "";
-            }
+            return ProcFs.target(Path.of("/proc/" + pid + "/fd/" + tcp.fd())).toString();
         }
     }
 
@@ -53,7 +48,7 @@ public final class QemuObserver {
     private final MirrorJobs jobs;
     private final VoteHold vote;
     private final StallWatch stalls;
-    private final LinkEvidence evidence;
+    private final WriteHold hold;
     private final Consumer<Duration> lookAfter;
 
     private @Nullable Link link;
@@ -70,14 +65,14 @@ public final class QemuObserver {
             MirrorJobs jobs,
             VoteHold vote,
             StallWatch stalls,
-            LinkEvidence evidence,
+            WriteHold hold,
             Consumer<Duration> lookAfter) {
         this.file = file;
         this.core = core;
         this.jobs = jobs;
         this.vote = vote;
         this.stalls = stalls;
-        this.evidence = evidence;
+        this.hold = hold;
         this.lookAfter = lookAfter;
     }
 
@@ -135,7 +130,7 @@ public final class QemuObserver {
     /** Notes whether the link is established, without the lock and without asking the daemon. */
     public void noteLink() throws HostException {
         if (findLink().isPresent()) {
-            evidence.onLinkSeen(System.nanoTime());
+            hold.onLinkSeen(System.nanoTime());
         }
     }
 
@@ -196,7 +191,7 @@ public final class QemuObserver {
 
     public void alive(Instant when) throws HostException {
         linked = true;
-        evidence.onLinkSeen(System.nanoTime());
+        hold.onLinkSeen(System.nanoTime());
         file.alive(when);
     }
 

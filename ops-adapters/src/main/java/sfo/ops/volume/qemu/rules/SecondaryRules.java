@@ -30,6 +30,9 @@ public final class SecondaryRules {
     /** How long the new primary of a handover has to connect before the link counts as lost. */
     private static final Duration FIRST_LINK = Duration.ofSeconds(10);
 
+    /** How long after the link has ended a replica may still be reopened as identical to its primary. */
+    private static final Duration FRESH = Duration.ofSeconds(5);
+
     private SecondaryRules() {}
 
     /**
@@ -82,6 +85,16 @@ public final class SecondaryRules {
                 .linked(request.newSession(), base(facts, unchanged), Optional.empty())
                 .was(Role.SECONDARY, Sync.REPLICATING, facts.now(), facts.boot());
         return export(facts, next, request);
+    }
+
+    /** Precedes {@link #openEqual} in a growth, whose primary has just ended this link. */
+    public static Decision<Command> admitReopening(CopyFacts facts, String link) {
+        MirrorRecord record = facts.record();
+        boolean whole = record.sync() == Sync.REPLICATING || record.sync() == Sync.LOST;
+        boolean same = record.role() == Role.SECONDARY && record.session().equals(link);
+        return !whole || !same || facts.lastAlive().plus(FRESH).isBefore(facts.now())
+                ? facts.refuse("the replica of " + facts.volume() + " may no longer be up to date")
+                : facts.keep();
     }
 
     /** Whether {@link #open} depends on the daemon's export, which costs a request to the daemon. */
