@@ -42,7 +42,6 @@ import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.commands.BackingProtection;
 import sfo.ops.volume.qemu.commands.OlderCopy;
-import sfo.ops.volume.qemu.commands.QemuDaemons;
 import sfo.ops.volume.qemu.commands.QemuHost;
 import sfo.ops.volume.qemu.commands.QemuLink;
 import sfo.ops.volume.qemu.commands.Records;
@@ -187,16 +186,20 @@ public final class QemuMirror extends EngineMirror<QemuMirror.Parts> implements 
         var protection = new BackingProtection(exec, file, core, records, folder);
         var link = new QemuLink(
                 exec, file, core, jobs, vote, observer, () -> others.get().map(Parts::observer));
-        var daemons = new QemuDaemons(address, file, folder, core, front, errorHold, hold, local, protection, link);
         Function<Volume, OlderCopy> older =
                 volume -> new OlderCopy(exec, file, core, protection, local.backing(volume), local.keptFolder(volume));
         var host = new QemuHost(
+                address,
                 exec,
                 lock,
+                file,
+                folder,
                 core,
                 jobs,
                 front,
                 frozen,
+                errorHold,
+                hold,
                 vote,
                 stalls,
                 local,
@@ -204,7 +207,6 @@ public final class QemuMirror extends EngineMirror<QemuMirror.Parts> implements 
                 records,
                 protection,
                 link,
-                daemons,
                 older,
                 new SplitBrainCopies(),
                 new AtomicReference<>(Optional.empty()));

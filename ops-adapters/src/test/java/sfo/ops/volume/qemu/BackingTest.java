@@ -34,7 +34,7 @@ class BackingTest extends Sandbox {
                 new CoreDaemon(EXEC, dir, event -> {}, new DaemonKeys(new Settings.Tls(dir, dir, dir), dir));
         daemon.start(CoreDaemon.arguments(backing, false), Map.of(), call);
         Path socket = dir.resolve("nbd");
-        daemon.exportUnix(socket, call);
+        daemon.exportUnix(call);
         try (KernelSocket client = KernelSocket.unix(socket)) {
             assertThat(NbdDevices.hello(client, CoreDaemon.NODE).bytes())
                     .isEqualTo((bytes + 511) / 512 * 512); // whole sectors

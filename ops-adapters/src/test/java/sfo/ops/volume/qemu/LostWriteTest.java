@@ -73,8 +73,8 @@ class LostWriteTest extends Sandbox {
             VolumeParts.locked(pair.b.mirror, GROUP, "v1", side -> {
                 // Use stopExport, which kills a hung daemon: appliance a is trying to reconnect, and that can make QEMU
                 // hang.
-                side.daemons.stopExport(call());
-                side.daemons.startCore(volume, call());
+                side.host.stopExport(call());
+                side.host.startCore(volume, call());
                 side.core.exportTcp(made.host(), made.port(), made.export(), "a", false, call());
             });
             return made;

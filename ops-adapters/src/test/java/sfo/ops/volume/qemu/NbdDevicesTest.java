@@ -139,7 +139,7 @@ class NbdDevicesTest {
         try {
             Volume volume = Samples.volume("tank", 16 << 20, Volume.FileSystem.EXT4);
             daemon.start(CoreDaemon.arguments(new Backing(backing, volume), false), Map.of(), call);
-            daemon.exportUnix(socket, call);
+            daemon.exportUnix(call);
             try (KernelSocket client = KernelSocket.unix(socket)) {
                 NbdDevices.Export export = NbdDevices.hello(client, CoreDaemon.NODE);
                 assertThat(export.bytes()).isEqualTo(16 << 20);

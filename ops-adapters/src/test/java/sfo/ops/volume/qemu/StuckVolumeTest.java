@@ -61,7 +61,7 @@ class StuckVolumeTest extends Sandbox {
             long pid = side.core.pid().orElseThrow();
             run("sh", "-c", "kill -STOP $0; (sleep 2; kill -CONT $0) >/dev/null 2>&1 &", pid);
 
-            side.daemons.stopExport(call());
+            side.host.stopExport(call());
 
             assertThat(side.core.running()).isTrue();
             assertThat(side.core.servesPrimary(call())).isFalse();

@@ -3,7 +3,7 @@ package sfo.ops.volume.qemu;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.qemu.commands.BackingProtection;
-import sfo.ops.volume.qemu.commands.QemuDaemons;
+import sfo.ops.volume.qemu.commands.QemuHost;
 import sfo.ops.volume.qemu.daemon.CoreDaemon;
 import sfo.ops.volume.qemu.daemon.ErrorHold;
 import sfo.ops.volume.qemu.daemon.FrontEnd;
@@ -21,7 +21,7 @@ final class VolumeParts {
     final MirrorJobs jobs;
     final ErrorHold errorHold;
     final BackingProtection protection;
-    final QemuDaemons daemons;
+    final QemuHost host;
 
     VolumeParts(QemuMirror mirror, String group, String volume) {
         parts = Internals.volume(mirror, group, volume);
@@ -32,7 +32,7 @@ final class VolumeParts {
         jobs = find(MirrorJobs.class);
         errorHold = find(ErrorHold.class);
         protection = find(BackingProtection.class);
-        daemons = find(QemuDaemons.class);
+        host = find(QemuHost.class);
     }
 
     <T> T find(Class<T> type) {

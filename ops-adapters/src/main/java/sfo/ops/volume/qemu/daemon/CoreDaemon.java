@@ -72,11 +72,15 @@ public final class CoreDaemon extends StorageDaemon {
 
     private static final Poll POLL = Poll.every(Duration.ofMillis(2));
 
+    private final Exec exec;
+    private final Path socket;
     private final DaemonKeys keys;
     private boolean exportChecked;
 
     public CoreDaemon(Exec exec, Path folder, Consumer<JsonNode> events, DaemonKeys keys) {
         super(exec, folder, "core", events);
+        this.exec = exec;
+        this.socket = socket(folder);
         this.keys = keys;
     }
 
@@ -161,7 +165,7 @@ public final class CoreDaemon extends StorageDaemon {
     }
 
     /** Exports the volume to the front end over a Unix socket. */
-    public void exportUnix(Path socket, Call call) throws HostException {
+    public void exportUnix(Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "unix", "data", Map.of("path", socket.toString()));
         // Export the mirror job's filter node if there is one, so that writes cannot bypass the mirror. The job inserts
         // its filter only below the exports that exist when it starts.
@@ -352,7 +356,7 @@ public final class CoreDaemon extends StorageDaemon {
             ranges.forEach(range -> writes.append("write -q -z " + range.at() + " " + range.bytes() + "\n"));
             exec.need(
                     call,
-                    List.of("qemu-io", "-f", "raw", "nbd+unix:///" + MARKS + "?socket=" + socket(folder)),
+                    List.of("qemu-io", "-f", "raw", "nbd+unix:///" + MARKS + "?socket=" + socket),
                     writes + "quit\n");
             long meant = ranges.stream().mapToLong(Range::bytes).sum();
             long marked = bitmaps(MARKS, call).getOrDefault(MARKS, 0L);
@@ -379,7 +383,7 @@ public final class CoreDaemon extends StorageDaemon {
                     Map.of("node", MARKS, "name", MARKS, "granularity", Mirror.PIECE, "disabled", true));
             execute(call, "block-dirty-bitmap-merge", merge(MARKS, MARKS, NODE, bitmap));
             addExport("nbd", MARKS, MARKS, Map.of("name", MARKS, "bitmaps", List.of(MARKS)), call);
-            String image = "driver=nbd,server.type=unix,server.path=" + escaped(socket(folder)) + ",export=" + MARKS
+            String image = "driver=nbd,server.type=unix,server.path=" + escaped(socket) + ",export=" + MARKS
                     + ",x-dirty-bitmap=qemu:dirty-bitmap:" + MARKS;
             List<Range> ranges = new ArrayList<>();
             for (long at = 0; at < all; at += LISTED_AT_ONCE) {

@@ -215,10 +215,7 @@ public record MirrorJobs(StorageDaemon daemon, long limit) {
             if (abandoned.getAsBoolean()) {
                 throw new HostException("the agent is stopping");
             }
-            if (call.left().isZero()) {
-                end(id, true, Call.within(Duration.ofSeconds(5)));
-                throw new HostException("timed out while copying to the replica");
-            }
+            call.check("copying to the replica");
             // Poll quickly at first, then more slowly. Clients wait for the short last round, but an earlier one may
             // take days.
             LockSupport.parkNanos(Math.min(SLOWEST_POLL.toNanos(), POLL.toNanos() + (System.nanoTime() - begun) / 100));

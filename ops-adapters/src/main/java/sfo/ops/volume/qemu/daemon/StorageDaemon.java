@@ -64,8 +64,8 @@ public sealed class StorageDaemon permits CoreDaemon {
     private static final Map<String, String> MALLOC = Map.of(
             "MALLOC_MMAP_THRESHOLD_", String.valueOf(32 << 20), "MALLOC_TRIM_THRESHOLD_", String.valueOf(64 << 20));
 
-    final Exec exec;
-    final Path folder;
+    private final Exec exec;
+    private final Path folder;
     private final String name;
     private final Consumer<JsonNode> events;
     private final Path socket;
