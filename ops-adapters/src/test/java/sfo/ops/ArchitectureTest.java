@@ -18,6 +18,8 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -26,9 +28,12 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.time.Clock;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.engine.Decision;
@@ -45,6 +50,7 @@ import sfo.ops.volume.state.RecordFile;
 @AnalyzeClasses(packages = "sfo.ops", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
     private static final String ENGINES = "sfo.ops.volume.(drbd|qemu)..";
+    private static final String DRBD = "sfo.ops.volume.drbd";
     private static final String STORAGE_RULES = "sfo.ops.volume.*.rules";
 
     @ArchTest
@@ -183,6 +189,58 @@ class ArchitectureTest {
             .callMethod(MarkerFile.class, "set")
             .orShould()
             .callMethod(MarkerFile.class, "clear");
+
+    /** The methods that change a DRBD volume's disk, resource, tunnel or record. */
+    private static final Pattern DRBD_CHANGES = Pattern.compile(String.join(
+            "|",
+            "RecordFile.(save|forget)",
+            "MarkerFile.(set|clear)",
+            "DiskIdFile.(write|delete)",
+            "ChangeDetector.(seal|unseal|reset|forget|lowerTo|inspect.*)",
+            "Backing.(wipeSignatures|write)",
+            "DiskSamples.eraseFrom",
+            "FileSystems.make.*",
+            "Suspension.during",
+            "Drbdadm.(run|onReplica|down)",
+            "DrbdFiles.(publish|unpublish|forgetSecret)",
+            "DrbdLayer.(create|fit|recover|remove|take|drop|merge)",
+            "WireGuardDevice.(create|connect|assignAddress|remove)"));
+
+    /** Follows the calls within the engine. That never leads to a rule's commands, which only the executor calls. */
+    @ArchTest
+    static void theDrbdEngineChangesAVolumeOnlyThroughRules(JavaClasses classes) {
+        DescribedPredicate<JavaClass> deciding = resideInAnyPackage(DRBD, DRBD + ".provisioning");
+        Stream<String> shortcuts = classes.that(deciding).stream()
+                .flatMap(type -> type.getCodeUnitAccessesFromSelf().stream())
+                .filter(access -> !deciding.test(access.getTargetOwner()) && changes(access, new HashSet<>()))
+                .map(ArchitectureTest::callee)
+                .distinct();
+
+        assertThat(shortcuts)
+                .containsExactlyInAnyOrder(
+                        // Notes the UUID of the file system on a disk that is known to hold the volume.
+                        "DrbdDisk.learn",
+                        // Copies a setting from the kernel to the resource file.
+                        "DrbdLink.readFencing",
+                        // Suspends the requests while a rule runs.
+                        "DrbdLink.whilePaused",
+                        // Creates a device without a peer, whose key is needed before the rule can run.
+                        "DrbdTunnel.publicKey");
+    }
+
+    private static boolean changes(JavaCodeUnitAccess<?> access, Set<JavaCodeUnit> visited) {
+        return DRBD_CHANGES.matcher(callee(access)).matches()
+                || access.getTarget().resolveMember().stream()
+                        .filter(unit -> resideInAPackage(DRBD + "..").test(unit.getOwner()))
+                        .filter(unit -> !callee(access).equals("Drbdadm.query") && visited.add(unit))
+                        .flatMap(unit -> Stream.<JavaCodeUnitAccess<?>>concat(
+                                unit.getCallsFromSelf().stream(), unit.getCodeUnitReferencesFromSelf().stream()))
+                        .anyMatch(next -> changes(next, visited));
+    }
+
+    private static String callee(JavaAccess<?> access) {
+        return access.getTargetOwner().getSimpleName() + "." + access.getName();
+    }
 
     /** A collaborator is an object of the engine that is no mere value. It is read only in the file that holds it. */
     @ArchTest

@@ -176,7 +176,7 @@ class DrbdModelIT extends Scenario {
                         now.isPrimary() ? "Primary" : "Secondary",
                         now.connection(),
                         now.disk(),
-                        now.isConnected() ? now.peerDisk() : Disk.UNKNOWN,
+                        now.isConnected() ? now.peerDisk() : Disk.DUnknown,
                         now.replication(),
                         now.frozen() ? "frozen" : "not frozen",
                         now.stalled() ? "stalled" : "not stalled",

@@ -9,6 +9,7 @@ import java.util.Optional;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
 import sfo.ops.exec.Durable;
+import sfo.ops.volume.state.StateFiles;
 
 /** The identity of a shared disk or DRBD backing device, stored as {@code VOLUME.disk-id} beside the mirror record. */
 public record DiskIdFile(Path path) {
@@ -51,10 +52,8 @@ public record DiskIdFile(Path path) {
     }
 
     public void delete() throws HostException {
-        Io.TERSE.run("cannot remove " + path, () -> {
-            if (Files.exists(path)) {
-                Durable.delete(path);
-            }
-        });
+        if (Files.exists(path)) {
+            StateFiles.delete(path);
+        }
     }
 }

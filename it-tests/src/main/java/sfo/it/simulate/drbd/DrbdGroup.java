@@ -1,24 +1,27 @@
 package sfo.it.simulate.drbd;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import sfo.ops.volume.drbd.rules.Confirmation;
 import sfo.ops.volume.drbd.rules.Demotion;
 import sfo.ops.volume.drbd.rules.DiskRetry;
-import sfo.ops.volume.drbd.rules.Distrust;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
 import sfo.ops.volume.drbd.rules.Gating;
+import sfo.ops.volume.drbd.rules.Linking;
 import sfo.ops.volume.drbd.rules.Opening;
+import sfo.ops.volume.drbd.rules.Opening.Distrust;
+import sfo.ops.volume.drbd.rules.PrimaryRules;
 import sfo.ops.volume.drbd.rules.Promotion;
-import sfo.ops.volume.drbd.rules.WriteRelease;
+import sfo.ops.volume.drbd.rules.Upkeep;
 import sfo.ops.volume.repair.RepairRules;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.Marker;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Target;
 
 /**
  * Two members that mirror one volume, with a client and an administrator. Who may serve is given, and the vote always
@@ -51,8 +54,8 @@ final class DrbdGroup {
 
     DrbdGroup(Engine engine, boolean holdsWrites) {
         this.holdsWrites = holdsWrites;
-        a = new Member("a", kernels, kernels.a, engine);
-        b = new Member("b", kernels, kernels.b, engine);
+        a = new Member("a", kernels, kernels.a, engine, holdsWrites);
+        b = new Member("b", kernels, kernels.b, engine, holdsWrites);
         owner = a;
         b.apply(new Opening(claim));
         runAgents();
@@ -72,7 +75,7 @@ final class DrbdGroup {
     /** Does nothing during a resync that has begun to copy, because no check can precede rot. */
     void rot(Member member) {
         Resource resource = member.resource;
-        if (!resource.isConnected() || resource.replication == Replication.ESTABLISHED || resource.isSyncPaused()) {
+        if (!resource.isConnected() || resource.replication == Replication.Established || resource.isSyncPaused()) {
             bothRotted |= resource.peer().platter.rotten;
             resource.platter.rotten = true;
         }
@@ -109,9 +112,7 @@ final class DrbdGroup {
         if (primary.role() != Role.PRIMARY) {
             return;
         }
-        if (holdsWrites && owner.facts().is(DrbdStatus::isEqual)) {
-            owner.resource.setFencing(true);
-        }
+        owner.apply(new Upkeep(false, Optional.empty(), holdsWrites, false, false));
         if (standby.responds()
                 && owner.facts().is(now -> Gating.holds(now, owner.markers.contains(Marker.UNSCREENED)))) {
             if (!owner.resource
@@ -124,12 +125,12 @@ final class DrbdGroup {
             owner.apply(Gating.OPEN);
         }
         if (primary.sync() == Sync.BLOCKED) {
-            owner.apply(new WriteRelease(owner.record.session(), false));
+            owner.apply(PrimaryRules.releaseWrites(owner.record.session(), false));
         } else if (primary.sync() == Sync.SOLO && standby.responds()) {
             int copies = standby.copies;
             if ((consent || standby.observe().sync() != Sync.SOLO) && standby.apply(new Opening(claim))) {
-                owner.apply(new Gating(!owner.resource.isConnected()));
-                owner.resource.listen();
+                var target = new Target("tank", standby.name, 10809, "g1/tank/" + standby.record.session());
+                owner.apply(new Linking(claim, target, false, false));
             }
             if (!consent && standby.copies > copies) {
                 throw new AssertionError(UNASKED);
@@ -137,7 +138,7 @@ final class DrbdGroup {
         } else if (primary.sync() == Sync.REPLICATING
                 && standby.responds()
                 && standby.observe().sync() != Sync.REPLICATING) {
-            standby.apply(new Confirmation(claim, owner.record.session()));
+            standby.apply(Linking.confirm(claim, owner.record.session()));
         }
     }
 

@@ -25,7 +25,7 @@ public final class Kernels {
         int first = nextUuid();
         for (Resource resource : List.of(a, b)) {
             resource.platter.current = first;
-            resource.platter.state = Disk.UP_TO_DATE;
+            resource.platter.state = Disk.UpToDate;
             resource.start();
             resource.listen();
         }
@@ -64,8 +64,8 @@ public final class Kernels {
         Disk onA = a.disk;
         Disk onB = b.disk;
         for (Resource resource : List.of(a, b)) {
-            resource.connection = hungUp.equals(Optional.of(resource)) ? Connection.STAND_ALONE : Connection.CONNECTING;
-            resource.replication = Replication.OFF;
+            resource.connection = hungUp.equals(Optional.of(resource)) ? Connection.StandAlone : Connection.Connecting;
+            resource.replication = Replication.Off;
         }
         a.onLinkLost(onB);
         b.onLinkLost(onA);
@@ -80,18 +80,17 @@ public final class Kernels {
 
     /** Takes one step: the handshake, the start of the resync, or its end. */
     void advance() {
-        if (plugged && a.connection == Connection.CONNECTING && b.connection == Connection.CONNECTING) {
+        if (plugged && a.connection == Connection.Connecting && b.connection == Connection.Connecting) {
             handshake();
             return;
         }
-        Resource source =
-                a.replication == Replication.BITMAP_SOURCE || a.replication == Replication.SYNC_SOURCE ? a : b;
-        if (source.replication == Replication.BITMAP_SOURCE) {
+        Resource source = a.replication == Replication.WFBitMapS || a.replication == Replication.SyncSource ? a : b;
+        if (source.replication == Replication.WFBitMapS) {
             source.platter.dirty |= source.peer().platter.dirty;
-            enter(source, Replication.SYNC_SOURCE, Replication.SYNC_TARGET);
-            source.peer().setDisk(Disk.INCONSISTENT);
+            enter(source, Replication.SyncSource, Replication.SyncTarget);
+            source.peer().setDisk(Disk.Inconsistent);
             source.writeMetadata();
-        } else if (source.replication == Replication.SYNC_SOURCE
+        } else if (source.replication == Replication.SyncSource
                 && !source.isSyncPaused()
                 && source.writeMetadata()
                 && source.peer().writeMetadata()) {
@@ -118,7 +117,7 @@ public final class Kernels {
         target.platter.rotten = rotten;
         target.exposed = from.current;
         target.disk = from.state;
-        enter(source, Replication.ESTABLISHED, Replication.ESTABLISHED);
+        enter(source, Replication.Established, Replication.Established);
     }
 
     /** receive_uuids and drbd_sync_handshake */
@@ -133,11 +132,11 @@ public final class Kernels {
             connect();
             (a.isAttached() ? a : b).onPeerDiskless();
         } else if (a.platter.current == b.platter.current
-                && a.disk != Disk.INCONSISTENT
-                && b.disk != Disk.INCONSISTENT) {
+                && a.disk != Disk.Inconsistent
+                && b.disk != Disk.Inconsistent) {
             connect();
-            a.setDisk(Disk.UP_TO_DATE);
-            b.setDisk(Disk.UP_TO_DATE);
+            a.setDisk(Disk.UpToDate);
+            b.setDisk(Disk.UpToDate);
         } else {
             Optional<Resource> source = Stream.of(a, b)
                     .filter(Kernels::isNewer)
@@ -151,8 +150,8 @@ public final class Kernels {
     /** drbd_uuid_compare, and the rule that an inconsistent disk is always the target. */
     private static boolean isNewer(Resource resource) {
         int theirs = resource.peer().platter.current;
-        return resource.disk != Disk.INCONSISTENT
-                && (resource.peer().disk == Disk.INCONSISTENT
+        return resource.disk != Disk.Inconsistent
+                && (resource.peer().disk == Disk.Inconsistent
                         || resource.platter.bitmapUuid == theirs
                         || resource.platter.remembers(theirs));
     }
@@ -164,18 +163,18 @@ public final class Kernels {
                 || (base != 0 && (base == target.platter.current || base == target.platter.bitmapUuid));
         connect();
         source.platter.dirty |= byBitmap ? 0 : -1L;
-        enter(source, Replication.BITMAP_SOURCE, Replication.BITMAP_TARGET);
-        if (target.disk == Disk.UP_TO_DATE) {
-            target.setDisk(Disk.OUTDATED);
+        enter(source, Replication.WFBitMapS, Replication.WFBitMapT);
+        if (target.disk == Disk.UpToDate) {
+            target.setDisk(Disk.Outdated);
         }
-        source.setDisk(Disk.UP_TO_DATE);
+        source.setDisk(Disk.UpToDate);
     }
 
     private void connect() {
         link++;
-        enter(a, Replication.ESTABLISHED, Replication.ESTABLISHED);
+        enter(a, Replication.Established, Replication.Established);
         for (Resource resource : List.of(a, b)) {
-            resource.connection = Connection.CONNECTED;
+            resource.connection = Connection.Connected;
             resource.discards = false;
             if ((resource.frozen || resource.stalled) && resource.peer().isAttached()) {
                 resource.peer().store(resource.held, !resource.isAttached());

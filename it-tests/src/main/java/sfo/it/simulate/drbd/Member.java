@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.drbd.rules.Action;
 import sfo.ops.volume.drbd.rules.Command;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
@@ -26,7 +27,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /** One appliance: its agent, its data directory and its resource. */
-final class Member implements Executor.Host<DrbdFacts, Command> {
+final class Member implements Executor.Host<DrbdFacts, Action> {
     static final Volume VOLUME = new Volume(
                     "tank",
                     1 << 30,
@@ -44,6 +45,7 @@ final class Member implements Executor.Host<DrbdFacts, Command> {
     final Resource resource;
     private final Kernels kernels;
     private final Engine engine;
+    private final boolean wantsHold;
 
     MirrorRecord record = EQUAL;
     Set<Marker> markers = Set.of();
@@ -63,11 +65,12 @@ final class Member implements Executor.Host<DrbdFacts, Command> {
     private @Nullable DrbdFacts observed;
     private DrbdStates.@Nullable State state;
 
-    Member(String name, Kernels kernels, Resource resource, Engine engine) {
+    Member(String name, Kernels kernels, Resource resource, Engine engine, boolean wantsHold) {
         this.name = name;
         this.kernels = kernels;
         this.resource = resource;
         this.engine = engine;
+        this.wantsHold = wantsHold;
         if (engine.hasFailureHandler()) {
             resource.onDiskFailure = this::handleFailure;
         }
@@ -167,11 +170,14 @@ final class Member implements Executor.Host<DrbdFacts, Command> {
     }
 
     @Override
-    public void run(Command command, DrbdFacts facts, MirrorRecord goal) throws HostException {
+    public void run(Action action, DrbdFacts facts, MirrorRecord goal) throws HostException {
+        if (!(action instanceof Command command)) {
+            throw new AssertionError("the model lacks " + action);
+        }
         switch (command) {
             case START -> resource.start();
             case START_OR_STOP, REATTACH -> restart();
-            case REQUIRE_OWN_DISK, REQUIRE_UNUSED, PAIR, KEEP_OLDER_COPY, ENABLE_HOLD -> {}
+            case REQUIRE_OWN_DISK, REQUIRE_UNUSED, PAIR, KEEP_OLDER_COPY, ASK_REPLICA -> {}
 
             case CONNECT -> {
                 if (!resource.up) {
@@ -190,6 +196,7 @@ final class Member implements Executor.Host<DrbdFacts, Command> {
                 kept |= resource.platter.data;
                 copies++;
             }
+            case ENABLE_HOLD -> resource.setFencing(wantsHold);
             case DISABLE_HOLD -> resource.setFencing(false);
             case RESUME_IO -> resource.resume();
             case PAUSE_SYNC, RESUME_SYNC -> resource.pausesSync = command == Command.PAUSE_SYNC;

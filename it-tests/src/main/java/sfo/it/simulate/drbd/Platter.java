@@ -17,7 +17,7 @@ final class Platter {
     int current;
     int bitmapUuid;
     long history;
-    Disk state = Disk.INCONSISTENT;
+    Disk state = Disk.Inconsistent;
 
     Platter copy() {
         Platter copy = new Platter();

@@ -27,9 +27,9 @@ public final class Resource {
     /** Whether the handler waits to disconnect a primary that ends its freeze by itself. */
     boolean hangsUpAtThaw;
 
-    Connection connection = Connection.STAND_ALONE;
-    Disk disk = Disk.DISKLESS;
-    Replication replication = Replication.OFF;
+    Connection connection = Connection.StandAlone;
+    Disk disk = Disk.Diskless;
+    Replication replication = Replication.Off;
     /** The generation that a primary serves, which it remembers without its disk. */
     int exposed;
     /** The writes that are on the local disk, and wait for the peer. */
@@ -47,11 +47,11 @@ public final class Resource {
     }
 
     boolean isAttached() {
-        return disk != Disk.DISKLESS;
+        return disk != Disk.Diskless;
     }
 
     boolean isConnected() {
-        return connection == Connection.CONNECTED;
+        return connection == Connection.Connected;
     }
 
     boolean isSyncPaused() {
@@ -66,9 +66,7 @@ public final class Resource {
                         isConnected() && peer().primary,
                         disk,
                         peerDisk(),
-                        replication == Replication.SYNC_SOURCE && isSyncPaused()
-                                ? Replication.PAUSED_SOURCE
-                                : replication,
+                        replication == Replication.SyncSource && isSyncPaused() ? Replication.PausedSyncS : replication,
                         0,
                         0,
                         true,
@@ -81,9 +79,9 @@ public final class Resource {
     /** sanitize_state: Outdated vanishes on an established connection, even if its resync was aborted. */
     private Disk peerDisk() {
         if (!isConnected()) {
-            return Disk.UNKNOWN;
+            return Disk.DUnknown;
         }
-        return peer().disk == Disk.OUTDATED && replication == Replication.ESTABLISHED ? Disk.UP_TO_DATE : peer().disk;
+        return peer().disk == Disk.Outdated && replication == Replication.Established ? Disk.UpToDate : peer().disk;
     }
 
     public Evidence wroteAlone() {
@@ -92,16 +90,16 @@ public final class Resource {
 
     /** The writes that a client can read here; empty if requests fail. */
     Optional<Long> readable() {
-        if (disk == Disk.UP_TO_DATE) {
+        if (disk == Disk.UpToDate) {
             return Optional.of(platter.data);
         }
-        return peerDisk() == Disk.UP_TO_DATE ? Optional.of(peer().platter.data) : Optional.empty();
+        return peerDisk() == Disk.UpToDate ? Optional.of(peer().platter.data) : Optional.empty();
     }
 
     /** Attaches the disk, unless it is broken. */
     public void start() {
         up = true;
-        disk = broken ? Disk.DISKLESS : platter.state;
+        disk = broken ? Disk.Diskless : platter.state;
         exposed = platter.current;
     }
 
@@ -117,14 +115,14 @@ public final class Resource {
         stalled = false;
         fencing = false;
         held = 0;
-        disk = Disk.DISKLESS;
+        disk = Disk.Diskless;
         hangUp();
         up = false;
     }
 
     public void listen() {
-        if (up && connection == Connection.STAND_ALONE) {
-            connection = Connection.CONNECTING;
+        if (up && connection == Connection.StandAlone) {
+            connection = Connection.Connecting;
         }
     }
 
@@ -134,7 +132,7 @@ public final class Resource {
         if (isConnected()) {
             kernels.dropLink(Optional.of(this));
         } else {
-            connection = Connection.STAND_ALONE;
+            connection = Connection.StandAlone;
             tryToFence();
         }
     }
@@ -145,8 +143,8 @@ public final class Resource {
 
     /** drbd_set_role */
     public boolean promote(boolean force) {
-        if (force && disk == Disk.OUTDATED) {
-            setDisk(Disk.UP_TO_DATE);
+        if (force && disk == Disk.Outdated) {
+            setDisk(Disk.UpToDate);
         }
         if (readable().isEmpty() || (isConnected() ? peer().primary : fencing)) {
             return false;
@@ -171,7 +169,7 @@ public final class Resource {
             return false;
         }
         long block = kernels.nextBlock();
-        boolean remote = isConnected() && peer().isAttached() && replication != Replication.BITMAP_SOURCE;
+        boolean remote = isConnected() && peer().isAttached() && replication != Replication.WFBitMapS;
         if (isAttached()) {
             store(block, !remote);
         }
@@ -184,7 +182,7 @@ public final class Resource {
 
     /** Starts a write that reaches the local disk, but not the peer. */
     void writeLocally() {
-        if (primary && isConnected() && disk == Disk.UP_TO_DATE) {
+        if (primary && isConnected() && disk == Disk.UpToDate) {
             held = kernels.nextBlock();
             store(held, true);
         }
@@ -221,7 +219,7 @@ public final class Resource {
     /** @param peerWas the state of the peer's disk on the connection */
     void onLinkLost(Disk peerWas) {
         stallWithoutData();
-        if (primary && isAttached() && fencing && peerWas != Disk.INCONSISTENT && peerWas != Disk.OUTDATED) {
+        if (primary && isAttached() && fencing && peerWas != Disk.Inconsistent && peerWas != Disk.Outdated) {
             frozen = true;
         } else if (primary) {
             thaw();
@@ -234,14 +232,14 @@ public final class Resource {
     /** conn_try_outdate_peer: a primary without a disk fences nobody, and ends its freeze. */
     private void tryToFence() {
         if (frozen && !isAttached()) {
-            connection = hangsUpAtThaw ? Connection.STAND_ALONE : connection;
+            connection = hangsUpAtThaw ? Connection.StandAlone : connection;
             thaw();
         }
     }
 
     /** drbd_uuid_new_current. A primary without a disk adopts its replica's generation. */
     void startGeneration() {
-        if (disk == Disk.UP_TO_DATE && platter.bitmapUuid == 0) {
+        if (disk == Disk.UpToDate && platter.bitmapUuid == 0) {
             exposed = kernels.nextUuid();
             if (isConnected() && !peer().isAttached()) {
                 peer().exposed = exposed;
@@ -281,9 +279,9 @@ public final class Resource {
         if (!isAttached()) {
             return;
         }
-        disk = Disk.DISKLESS;
+        disk = Disk.Diskless;
         if (isConnected()) {
-            replication = Replication.ESTABLISHED;
+            replication = Replication.Established;
         }
         stallWithoutData();
         onDiskFailure.run();
@@ -293,9 +291,9 @@ public final class Resource {
     }
 
     void onPeerDiskless() {
-        replication = Replication.ESTABLISHED;
-        if (disk == Disk.OUTDATED) {
-            setDisk(Disk.UP_TO_DATE);
+        replication = Replication.Established;
+        if (disk == Disk.Outdated) {
+            setDisk(Disk.UpToDate);
         }
         stallWithoutData();
         if (primary || peer().primary) {

@@ -16,12 +16,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.it.simulate.pairs.Fault;
 import sfo.it.simulate.pairs.FaultPairs;
 import sfo.it.simulate.pairs.Step;
+import sfo.ops.volume.drbd.rules.Action;
 import sfo.ops.volume.drbd.rules.Command;
 import sfo.ops.volume.drbd.rules.DiskRetry;
-import sfo.ops.volume.drbd.rules.Distrust;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
 import sfo.ops.volume.drbd.rules.Gating;
+import sfo.ops.volume.drbd.rules.Linking;
 import sfo.ops.volume.drbd.rules.Observation;
+import sfo.ops.volume.drbd.rules.Opening.Distrust;
 import sfo.ops.volume.drbd.rules.Rule;
 import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.Marker;
@@ -131,12 +133,12 @@ class DrbdModelTest {
 
     /** Changes the decision of one kind of rule. */
     private static UnaryOperator<Rule> changing(
-            Class<? extends Rule> kind, Function<DrbdFacts, Optional<Decision<Command>>> change) {
+            Class<? extends Rule> kind, Function<DrbdFacts, Optional<Decision<Action>>> change) {
         return rule -> !kind.isInstance(rule)
                 ? rule
                 : new Rule() {
                     @Override
-                    public Decision<Command> decide(DrbdFacts facts) {
+                    public Decision<Action> decide(DrbdFacts facts) {
                         return change.apply(facts).orElseGet(() -> rule.decide(facts));
                     }
 
@@ -183,7 +185,10 @@ class DrbdModelTest {
 
     @Test
     void catchesAResyncThatCopiesWithoutACheck() {
-        Engine engine = new Engine(true, changing(Gating.class, facts -> Optional.of(facts.keep())));
+        UnaryOperator<Rule> ungated = changing(Gating.class, facts -> Optional.of(facts.keep()));
+        UnaryOperator<Rule> direct =
+                changing(Linking.class, facts -> Optional.of(facts.keep().run(Command.CONNECT)));
+        Engine engine = new Engine(true, rule -> ungated.apply(direct.apply(rule)));
         assertCaught(engine, Script.RESTART_AND_MOVE, DrbdGroup.ROTTEN, "rot on b", "the owner, with a failover");
     }
 

@@ -2,7 +2,6 @@ package sfo.ops.volume.drbd;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -13,21 +12,23 @@ import sfo.ops.volume.Backing;
 import sfo.ops.volume.Comparison.LocalCopy;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.SnapshotImages;
+import sfo.ops.volume.drbd.commands.DrbdHost;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
-import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.DrbdLayer;
-import sfo.ops.volume.drbd.kernel.DrbdLayer.Use;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
-import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Action;
+import sfo.ops.volume.drbd.rules.Action.Use;
+import sfo.ops.volume.drbd.rules.Provisioning;
+import sfo.ops.volume.drbd.rules.Rule;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.fs.FileSystemFreeze;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.volume.state.RecordFile;
-import sfo.protocol.model.ManagedDrbd;
+import sfo.ops.volume.state.StateFiles;
 import sfo.protocol.model.Volume;
 
 /** The copies of a managed volume that drills and jobs take, from snapshots of its {@link DrbdLayer}. */
-record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, Drbdadm drbdadm, DrbdDisk local) {
-
+record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, Drbdadm drbdadm, DrbdDisk local, DrbdHost host) {
     /** @param served whether to copy the primary, whose file system is frozen meanwhile. Otherwise the replica is copied */
     PointInTimeCopy pointInTime(Volume volume, boolean served, Path scratch, Path run) {
         Use use = served ? Use.SYNC : Use.DRILL;
@@ -40,9 +41,11 @@ record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, Drbdadm drbdadm, 
 
             @Override
             public void take(Call call) throws HostException {
-                link(
-                        disk(),
-                        served ? ofPrimary(volume, use, store, call) : lock.get(() -> ofReplica(volume, store, call)));
+                Path device = served ? ofPrimary(volume, use, store, call) : snapshot(volume, use, store, call);
+                Io.TYPED.run("cannot create " + disk(), () -> {
+                    Files.createDirectories(run);
+                    Files.createSymbolicLink(disk(), device);
+                });
             }
 
             @Override
@@ -57,34 +60,34 @@ record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, Drbdadm drbdadm, 
             @Override
             public void drop(Call call) throws HostException {
                 lock.run(() -> {
-                    DrbdFiles.delete(disk());
-                    local.layer(volume).drop(use, call);
+                    StateFiles.delete(disk());
+                    host.applyKnown(volume, Rule.always(new Action.DropSnapshot(use)), call);
                 });
             }
         };
     }
 
-    SnapshotImages.Source images(Volume volume) {
+    Optional<Snapshots> images() throws HostException {
+        return local.recorded().map(volume -> new SnapshotImages(file.group, volume, file.folder(), source(volume)));
+    }
+
+    SnapshotImages.Source source(Volume volume) {
         Path store = file.sibling("changed");
         return new SnapshotImages.Source() {
             @Override
             public void copyTo(Backing image, Call call) throws HostException {
                 image.make();
-                Path device = ofPrimary(volume, Use.IMAGE, store, call);
-                exec.tell(
-                        call,
-                        Bundled.DISK_IO.path(),
-                        "copy",
-                        device.toString(),
-                        image.path().toString());
+                String device = ofPrimary(volume, Use.IMAGE, store, call).toString();
+                String target = image.path().toString();
+                exec.tell(call, Bundled.DISK_IO.path(), "copy", device, target);
                 abandon(call);
             }
 
             @Override
             public void abandon(Call call) throws HostException {
                 lock.run(() -> {
-                    local.layer(volume).drop(Use.IMAGE, call);
-                    DrbdFiles.delete(store);
+                    host.applyKnown(volume, Rule.always(new Action.DropSnapshot(Use.IMAGE)), call);
+                    StateFiles.delete(store);
                 });
             }
         };
@@ -100,35 +103,21 @@ record DrbdCopies(Exec exec, VolumeLock lock, RecordFile file, Drbdadm drbdadm, 
                 new LocalCopy(new Backing(disk.get(), volume), Drbdadm.managedDevice(volume), freeze(volume), file));
     }
 
-    List<Long> sums(Volume volume, long first, int count, Call call) throws HostException {
-        return local.below(volume, call).sums(first, count, call);
-    }
-
     private FileSystemFreeze freeze(Volume volume) {
         return new FileSystemFreeze(local.suspension("frozen"), () -> Drbdadm.managedDevice(volume));
     }
 
     private Path ofPrimary(Volume volume, Use use, Path store, Call call) throws HostException {
-        return freeze(volume)
-                .during(call, () -> lock.get(() -> local.layer(volume).take(use, sizeOf(volume), store, call)));
+        return freeze(volume).during(call, () -> snapshot(volume, use, store, call));
     }
 
-    private Path ofReplica(Volume volume, Path store, Call call) throws HostException {
-        if (drbdadm.status(volume, call).filter(DrbdStatus::hasEveryWrite).isEmpty()) {
-            throw new HostException("the replica of volume " + volume.name() + " is not up to date");
-        }
-        return local.layer(volume).take(Use.DRILL, sizeOf(volume), store, call);
-    }
-
-    private static void link(Path link, Path device) throws HostException {
-        Io.TYPED.run("cannot create " + link, () -> {
-            Files.createDirectories(link.resolveSibling(""));
-            Files.createSymbolicLink(link, device);
+    private Path snapshot(Volume volume, Use use, Path store, Call call) throws HostException {
+        return lock.get(() -> {
+            if (use == Use.DRILL) {
+                drbdadm.status(volume, call);
+            }
+            host.applyKnown(volume, Provisioning.takeSnapshot(use, store.toString()), call);
+            return local.layer(volume).taken(use);
         });
-    }
-
-    /** The size of the DRBD device, excluding the metadata at the end of the disk. */
-    private static long sizeOf(Volume volume) {
-        return ManagedDrbd.deviceBytes(volume.bytes());
     }
 }

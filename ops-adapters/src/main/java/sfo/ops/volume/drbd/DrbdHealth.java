@@ -117,13 +117,9 @@ final class DrbdHealth implements VolumeHealth {
     }
 
     private boolean waitsForDisk() throws HostException {
-        return local.layer(volume)
-                .device()
-                .or(() -> local.backing(volume))
-                .flatMap(BlockStat::directory)
-                .flatMap(BlockStat::read)
-                .filter(stat -> stat.inFlight() > 0)
-                .isPresent();
+        Optional<Path> below = local.layer(volume).device().or(() -> local.backing(volume));
+        Optional<BlockStat> stat = below.flatMap(BlockStat::directory).flatMap(BlockStat::read);
+        return stat.isPresent() && stat.get().inFlight() > 0;
     }
 
     @Override
@@ -162,13 +158,12 @@ final class DrbdHealth implements VolumeHealth {
                 "The release of volume {} waits for its hung disk, whose driver may take {} s to recover it",
                 volume.name(),
                 recovery.toSeconds());
+        boolean hung;
         do {
             Poll.every(Duration.ofSeconds(1)).pause();
-            if (!isHung(Call.within(probeLimit))) {
-                return false;
-            }
-        } while (System.nanoTime() - respondedAt < recovery.toNanos());
-        return true;
+            hung = isHung(Call.within(probeLimit));
+        } while (hung && System.nanoTime() - respondedAt < recovery.toNanos());
+        return hung;
     }
 
     private boolean isHung(Call call) throws HostException {

@@ -32,7 +32,7 @@ final class DrbdInspection {
 
     private final Drbdadm drbdadm;
     private final RecordFile file;
-    private final DrbdUpkeep upkeep;
+    private final DrbdOperations operations;
 
     /** The record at the time of the last kernel query. */
     private Optional<MirrorRecord> looked = Optional.empty();
@@ -42,10 +42,10 @@ final class DrbdInspection {
 
     private Optional<Offer> offer = Optional.empty();
 
-    DrbdInspection(Drbdadm drbdadm, RecordFile file, DrbdUpkeep upkeep) {
+    DrbdInspection(Drbdadm drbdadm, RecordFile file, DrbdOperations operations) {
         this.drbdadm = drbdadm;
         this.file = file;
-        this.upkeep = upkeep;
+        this.operations = operations;
     }
 
     /** @param unseen whether the kernel has sent an event about this record's resource that was not inspected yet */
@@ -55,29 +55,23 @@ final class DrbdInspection {
             return Unrecorded.state(file.group, volume);
         }
         try {
-            upkeep.claimIfDown(record.get().volume(), call);
+            operations.claimIfDown(record.get().volume(), call);
             Optional<MirrorState> state = offer.filter(it -> it.calls() == drbdadm.calls()
                             && System.nanoTime() - it.at() < OFFER.toNanos()
                             && looked.equals(record)
                             && !unseen.test(record.get()))
                     .map(Offer::state);
             offer = Optional.empty();
-            return SplitBrainCopy.listed(state.isPresent() ? state.get() : upkeep.examine(call), file.folder());
+            return SplitBrainCopy.listed(state.isPresent() ? state.get() : operations.examine(call), file.folder());
         } catch (HostException e) {
             onFailure();
             MirrorRecord is = record.get();
             // Keep reporting diverged writes, because the agent asks for no consent to overwrite a failed replica.
-            boolean diverged = is.role() != Role.PRIMARY && is.sync() == Sync.SOLO;
+
+            Sync sync = is.role() != Role.PRIMARY && is.sync() == Sync.SOLO ? Sync.SOLO : Sync.FAILED;
+            String why = String.valueOf(e.getMessage());
             return new MirrorState(
-                    file.group,
-                    volume.name(),
-                    is.role(),
-                    is.claim(),
-                    diverged ? Sync.SOLO : Sync.FAILED,
-                    Optional.of(is.since()),
-                    0,
-                    "",
-                    String.valueOf(e.getMessage()));
+                    file.group, volume.name(), is.role(), is.claim(), sync, Optional.of(is.since()), 0, "", why);
         }
     }
 
@@ -93,16 +87,16 @@ final class DrbdInspection {
             if (record.isEmpty()) {
                 return false;
             }
-            upkeep.retryDisk(record.get().volume());
+            operations.retryDisk(record.get().volume());
             if (!told.test(record.get())
                     && record.equals(looked)
-                    && !upkeep.isOverdue(record.get().volume(), announced.contains(Sync.FAILED))) {
+                    && !operations.isOverdue(record.get().volume(), announced.contains(Sync.FAILED))) {
                 if (DrbdFacts.isFollowing(record.get())) {
                     file.alive(RecordStamps.now());
                 }
                 return false;
             }
-            MirrorState is = upkeep.examine(Call.within(TIMEOUT));
+            MirrorState is = operations.examine(Call.within(TIMEOUT));
             looked = file.record();
             boolean changed = announce(List.of(is.role(), is.sync(), is.link(), is.hold(), is.copies(), is.detail()));
             if (changed) {
@@ -112,8 +106,7 @@ final class DrbdInspection {
         } catch (HostException | RuntimeException e) {
             boolean isNew = onFailure();
             if (isNew) {
-                LOG.warn(
-                        "Cannot inspect {}/{}; trying again every second: {}", file.group, file.volume, e.getMessage());
+                LOG.warn("Cannot inspect {}; trying again every second: {}", file.name(), e.getMessage());
             }
             return isNew;
         }

@@ -5,61 +5,53 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
-import sfo.ops.volume.Comparison.LocalCopy;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
-import sfo.ops.volume.Mirror.OtherSide;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.ResyncGate;
-import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.disk.DiskErrors;
-import sfo.ops.volume.drbd.commands.DrbdHold;
 import sfo.ops.volume.drbd.commands.DrbdHost;
-import sfo.ops.volume.drbd.commands.DrbdLifecycle;
 import sfo.ops.volume.drbd.commands.DrbdLink;
 import sfo.ops.volume.drbd.commands.DrbdOlderCopy;
 import sfo.ops.volume.drbd.commands.DrbdProtection;
 import sfo.ops.volume.drbd.commands.DrbdTunnel;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
 import sfo.ops.volume.drbd.facts.DrbdObserver;
-import sfo.ops.volume.drbd.facts.HoldMemory;
 import sfo.ops.volume.drbd.facts.Invitation;
 import sfo.ops.volume.drbd.facts.VerifyMemory;
 import sfo.ops.volume.drbd.kernel.Attempt;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.kernel.WireGuardDevice;
-import sfo.ops.volume.drbd.provisioning.DrbdExistingVolumes;
-import sfo.ops.volume.drbd.provisioning.DrbdGrowth;
 import sfo.ops.volume.drbd.provisioning.DrbdProvisioning;
-import sfo.ops.volume.drbd.provisioning.DrbdSurvey;
-import sfo.ops.volume.drbd.rules.Confirmation;
-import sfo.ops.volume.drbd.rules.Distrust;
+import sfo.ops.volume.drbd.rules.Command;
+import sfo.ops.volume.drbd.rules.Linking;
+import sfo.ops.volume.drbd.rules.Opening;
 import sfo.ops.volume.drbd.rules.PrimaryRules;
-import sfo.ops.volume.drbd.rules.WriteRelease;
+import sfo.ops.volume.drbd.rules.Protection;
+import sfo.ops.volume.drbd.rules.Rule;
 import sfo.ops.volume.engine.EngineMirror;
 import sfo.ops.volume.engine.SplitBrainCopies;
 import sfo.ops.volume.engine.VolumeLock;
 import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.snapshot.Snapshots;
+import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.control.ExistingData;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -74,7 +66,6 @@ import sfo.protocol.plan.Resource;
  * diverged replicas.
  */
 public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(DrbdMirror.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(5);
 
     /**
@@ -87,17 +78,10 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
     record Parts(
             VolumeLock lock,
             RecordFile file,
-            Drbdadm drbdadm,
             DrbdDisk local,
-            HoldMemory holds,
+            DrbdLink link,
             DrbdHost host,
-            DrbdLifecycle lifecycle,
-            DrbdProtection protection,
             DrbdProvisioning provisioning,
-            DrbdExistingVolumes existing,
-            DrbdGrowth growth,
-            DrbdGate gate,
-            DrbdUpkeep upkeep,
             DrbdInspection inspection,
             DrbdOperations operations,
             DrbdVerification verification,
@@ -123,8 +107,13 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
     }
 
     private void recover(RecordFile file) {
-        Attempt.run(
-                "configure DRBD for " + file.group + "/" + file.volume, of(file.group, file.volume).lifecycle::recover);
+        Parts parts = of(file.group, file.volume);
+        Attempt.run("configure DRBD for " + file.name(), () -> {
+            Volume volume = parts.file.need().volume();
+            if (files.isManaged(volume)) {
+                parts.host.applyKnown(volume, Rule.always(Command.RECOVER), Call.within(INSPECT_TIMEOUT));
+            }
+        });
     }
 
     @Override
@@ -136,81 +125,45 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
         var local = new DrbdDisk(exec, drbdadm, files, file, DiskIdFile.of(files.data(), group, name));
         var invitation = new Invitation();
-        var holds = new HoldMemory();
-        var verifications = new VerifyMemory();
+        var verified = new VerifyMemory();
         var observer = new DrbdObserver(file, drbdadm, local, invitation);
 
-        var link = new DrbdLink(exec, drbdadm, files, file, local, invitation, holds);
-        var hold = new DrbdHold(drbdadm, files, local, link, holds);
+        var link = new DrbdLink(exec, drbdadm, files, file, local, invitation);
         var tunnel = new DrbdTunnel(exec, files, group, drbdadm, link);
         var older = new DrbdOlderCopy(drbdadm, file, local);
-        var changes = new ChangeDetector(exec, file, file.folder());
-        var protection = new DrbdProtection(drbdadm, files.self(), file, local, link, verifications, changes);
-        var lifecycle =
-                new DrbdLifecycle(exec, drbdadm, file, local, invitation, holds, errors, link, protection, older);
-        var copies = new SplitBrainCopies();
+        var guard = new DrbdProtection(new ChangeDetector(exec, file, file.folder()));
         var host = new DrbdHost(
-                exec, drbdadm, lock, file, local, observer, link, hold, tunnel, older, protection, lifecycle, copies);
-
-        var provisioning = new DrbdProvisioning(
-                exec, drbdadm, files, file, local, errors, link, tunnel, older, protection, lifecycle);
-        var gate = new DrbdGate(lock, file, drbdadm, local, host, new AtomicReference<>(DrbdGate.NOT_BEGUN));
-        var upkeep = new DrbdUpkeep(
+                exec,
                 drbdadm,
                 files,
+                lock,
                 file,
                 local,
                 observer,
                 invitation,
-                holds,
-                verifications,
-                older,
+                verified,
                 link,
-                hold,
                 tunnel,
-                protection,
-                host,
-                gate);
-        var inspection = new DrbdInspection(drbdadm, file, upkeep);
+                older,
+                guard,
+                errors,
+                new SplitBrainCopies());
+
+        var provisioning = new DrbdProvisioning(exec, drbdadm, files, lock, file, local, observer, tunnel, host);
         var operations = new DrbdOperations(
-                files, lock, file, drbdadm, local, observer, invitation, holds, hold, tunnel, host, upkeep);
+                drbdadm, files, lock, file, local, observer, invitation, verified, older, link, tunnel, guard, host);
+        var inspection = new DrbdInspection(drbdadm, file, operations);
+        var verification = new DrbdVerification(lock, file, drbdadm, local, observer, verified, host, inspection);
+        var copies = new DrbdCopies(exec, lock, file, drbdadm, local, host);
+        BiFunction<Volume, VolumeHealth, VolumeHealth> health =
+                (volume, device) -> new DrbdHealth(exec, drbdadm, local, errors, operations, volume, device);
         watcher.add(file.sibling("json"), told -> {
-            boolean changed;
-            lock.lock();
-            try {
-                changed = inspection.inspect(told);
-            } finally {
-                lock.unlock();
-            }
-            if (changed) {
+            if (lock.get(() -> inspection.inspect(told))) {
                 announce(group, name);
             }
         });
         return new Parts(
-                lock,
-                file,
-                drbdadm,
-                local,
-                holds,
-                host,
-                lifecycle,
-                protection,
-                provisioning,
-                new DrbdExistingVolumes(file, local, lifecycle, provisioning),
-                new DrbdGrowth(exec, drbdadm, lock, local, link, provisioning),
-                gate,
-                upkeep,
-                inspection,
-                operations,
-                new DrbdVerification(lock, file, drbdadm, verifications, host, inspection),
-                new DrbdCopies(exec, lock, file, drbdadm, local),
-                (volume, device) -> new DrbdHealth(exec, drbdadm, local, errors, operations, volume, device));
-    }
-
-    private void ifManaged(String group, Volume volume, Work<Parts> work) throws HostException {
-        if (volume.managedDrbd().isPresent()) {
-            locked(group, volume, work);
-        }
+                lock, file, local, link, host, provisioning, inspection, operations, verification, copies, health);
     }
 
     /**
@@ -223,13 +176,13 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
             @Override
             public ExistingData inspect(String group, String volume, Path device, Claim claim, Call call)
                     throws HostException {
-                Optional<ExistingData> resumed = ask(group, volume, parts -> parts.existing.resumed(device, call));
+                Optional<ExistingData> resumed = ask(group, volume, parts -> parts.provisioning.resumed(device, call));
                 return resumed.isPresent() ? resumed.get() : devices.inspect(group, volume, device, claim, call);
             }
 
             @Override
             public void keep(String group, Volume volume, Claim claim, Call call) throws HostException {
-                locked(group, volume, parts -> parts.existing.keep(volume, claim, devices, call));
+                locked(group, volume, parts -> parts.provisioning.keep(volume, claim, devices, call));
             }
 
             @Override
@@ -239,7 +192,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
             @Override
             public void abandon(String group, Volume volume, Call call) throws HostException {
-                locked(group, volume, parts -> parts.existing.abandon(call));
+                locked(group, volume, parts -> parts.provisioning.abandon(call));
             }
         };
     }
@@ -266,7 +219,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
     }
 
     public DeviceGrowth growth(String group, Volume volume) {
-        return of(group, volume).growth;
+        return of(group, volume).provisioning;
     }
 
     /** @param served whether the volume is served here. See {@link PointInTimeCopy.Factory} */
@@ -281,12 +234,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
     /** Block-level snapshots of a managed volume; empty for any other. */
     public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
-        Parts parts = of(group, volume);
-        return parts.file
-                .record()
-                .map(MirrorRecord::volume)
-                .filter(it -> it.managedDrbd().isPresent())
-                .map(it -> new SnapshotImages(group, it, imageDirectory(group), parts.copies.images(it)));
+        return of(group, volume).copies.images();
     }
 
     @Override
@@ -296,7 +244,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
     @Override
     public Optional<ResyncGate> resyncGate(String group, Volume volume) {
-        return volume.managedDrbd().map(_ -> of(group, volume).gate);
+        return volume.managedDrbd().map(_ -> of(group, volume).verification);
     }
 
     @Override
@@ -306,16 +254,32 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
     @Override
     public DrbdProvider drbdProvider() {
-        return new DrbdSurvey(
-                exec,
-                files,
-                (group, volume, call) ->
-                        locked(group, volume, parts -> parts.provisioning.checkConvertible(volume, call)));
+        return new DrbdProvider() {
+            @Override
+            public ManagedDrbd.Survey survey(String device, Call call) throws HostException {
+                return DrbdProvisioning.survey(exec, files, device, call);
+            }
+
+            @Override
+            public ManagedDrbd.Secret secret(String group, Volume volume) throws HostException {
+                return of(group, volume).provisioning.secret(volume);
+            }
+
+            @Override
+            public void storeSecret(String group, Volume volume, ManagedDrbd.Secret secret) throws HostException {
+                files.storeSecret(group, volume, secret);
+            }
+
+            @Override
+            public void checkConvertible(String group, Volume volume, Call call) throws HostException {
+                locked(group, volume, parts -> parts.provisioning.checkConvertible(volume, call));
+            }
+        };
     }
 
     @Override
     public void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {
-        ifManaged(group, volume, parts -> parts.provisioning.check(volume, wipe, call));
+        locked(group, volume, parts -> parts.provisioning.checkBacking(volume, wipe, call));
     }
 
     @Override
@@ -328,7 +292,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
     @Override
     public void wipeBacking(String group, Volume volume, Call call) throws HostException {
-        ifManaged(group, volume, parts -> parts.provisioning.wipe(volume, call));
+        locked(group, volume, parts -> parts.provisioning.wipe(volume, call));
     }
 
     /** The missing prerequisites for volumes on DRBD. */
@@ -355,9 +319,11 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
         Parts parts = volumes.get(group + "/" + volume);
         try {
             Optional<MirrorRecord> record = parts == null ? Optional.empty() : parts.lock.get(parts.file::record);
-            return parts == null || record.isEmpty()
+            return record.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(parts.drbdadm.device(record.get().volume(), Call.within(INSPECT_TIMEOUT)));
+                    : Optional.of(of(group, volume)
+                            .local
+                            .resourceDevice(record.get().volume(), Call.within(INSPECT_TIMEOUT)));
         } catch (HostException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }
@@ -375,9 +341,8 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
     private Optional<Target> mirrorsTo(String group, Volume volume, Call call) throws HostException {
         MirrorState is = state(group, volume, call);
-        return is.role() == Role.PRIMARY && is.sync() == Sync.REPLICATING
-                ? of(group, volume).file.record().flatMap(MirrorRecord::target)
-                : Optional.empty();
+        boolean mirrors = is.role() == Role.PRIMARY && is.sync() == Sync.REPLICATING;
+        return mirrors ? of(group, volume).file.record().flatMap(MirrorRecord::target) : Optional.empty();
     }
 
     @Override
@@ -387,12 +352,12 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
     @Override
     public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
-        return ask(group, volume.name(), parts -> parts.upkeep.findings(volume, parts.inspection::repeat, call));
+        return ask(group, volume.name(), parts -> parts.operations.findings(volume, parts.inspection::repeat, call));
     }
 
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
-        provision(group, volume, false, call);
+        locked(group, volume, parts -> parts.provisioning.create(volume, false, call));
     }
 
     /**
@@ -401,7 +366,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
      */
     @Override
     public void adopt(String group, Volume volume, Call call) throws HostException {
-        provision(group, volume, true, call);
+        locked(group, volume, parts -> parts.provisioning.create(volume, true, call));
     }
 
     @Override
@@ -409,14 +374,9 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
         locked(group, volume, parts -> parts.provisioning.register(volume, true, call));
     }
 
-    private void provision(String group, Volume volume, boolean source, Call call) throws HostException {
-        ifManaged(group, volume, parts -> parts.provisioning.create(volume, source, call));
-        locked(group, volume, parts -> parts.provisioning.register(volume, source, call));
-    }
-
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
-        of(group, volume).provisioning.format(volume, call);
+        of(group, volume).host.applyKnown(volume, Rule.always(Command.FORMAT), call);
     }
 
     @Override
@@ -426,28 +386,31 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
     @Override
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
-        return of(group, volume).operations.openTarget(volume, claim, equal, address, call);
+        return ask(group, volume.name(), parts -> parts.operations.openTarget(volume, claim, equal, address, call));
     }
 
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
-        of(group, volume).operations.targetBegins(volume, claim, target, call);
+        locked(group, volume, parts -> parts.operations.targetBegins(volume, claim, target, call));
     }
 
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
-        of(group, volume).operations.applyUnder(claim, volume, new Confirmation(claim, link), call);
+        locked(group, volume, parts -> {
+            Claims.refuseStale(parts.file.need(), claim);
+            parts.host.apply(volume, Linking.confirm(claim, link), call);
+        });
     }
 
     @Override
     public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
-        of(group, volume).host.apply(volume, new Distrust(ahead), call);
+        of(group, volume).host.apply(volume, new Opening.Distrust(ahead), call);
     }
 
     /** Only updates the record. DRBD reconnects by itself, and copies what was written meanwhile. */
     @Override
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
-        locked(group, volume, parts -> parts.upkeep.examine(call));
+        locked(group, volume, parts -> parts.operations.examine(call));
     }
 
     @Override
@@ -455,7 +418,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
             String group, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
             throws HostException {
         try {
-            of(group, volume).operations.connect(volume, claim, target, equal, other, call);
+            locked(group, volume, parts -> parts.operations.connect(volume, claim, target, equal, other, call));
         } finally {
             if (target.tunnelKey().isPresent()) {
                 Poll.every(EXCHANGE_INTERVAL).pause();
@@ -468,19 +431,18 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
         locked(group, volume, parts -> {
             parts.file.need();
             parts.host.applyKnown(volume, PrimaryRules.SERVED, call);
-            parts.existing.onServed();
         });
     }
 
     @Override
     public void shutDown(String group, Volume volume, Call call) throws HostException {
-        of(group, volume).operations.shutDown(volume, call);
+        locked(group, volume, parts -> parts.operations.shutDown(volume, call));
     }
 
     @Override
     public void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {
         locked(group, volume, parts -> {
-            parts.holds.want(hold);
+            parts.link.wantHold(hold);
             parts.inspection.withdrawOffer();
         });
     }
@@ -488,10 +450,8 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
     @Override
     public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
             throws HostException {
-        locked(
-                group,
-                volume,
-                parts -> parts.host.apply(parts.file.need().volume(), new WriteRelease(link, discardable), call));
+        Rule rule = PrimaryRules.releaseWrites(link, discardable);
+        locked(group, volume, parts -> parts.host.apply(parts.file.need().volume(), rule, call));
     }
 
     @Override
@@ -502,7 +462,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
     @Override
     public void endLink(String group, Volume volume, String link, Optional<WhilePaused> first, Call call)
             throws HostException {
-        of(group, volume).operations.endLink(link, first, call);
+        locked(group, volume, parts -> parts.operations.endLink(link, first, call));
     }
 
     @Override
@@ -512,7 +472,7 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
 
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
-        return of(group, volume).copies.sums(volume, first, count, call);
+        return of(group, volume).local.below(volume, call).sums(first, count, call);
     }
 
     /** Stops monitoring. The DRBD resources keep running. */
@@ -521,22 +481,12 @@ public final class DrbdMirror extends EngineMirror<DrbdMirror.Parts> implements 
         watcher.close();
     }
 
-    /** Call at a system shutdown, after the primaries have been shut down. See {@link DrbdProtection#seal}. */
+    /** Call at a system shutdown, after the primaries have been shut down. See {@link Protection#SEAL}. */
     public void sealDisks() {
         for (Parts parts : volumes.values()) {
-            try {
-                Optional<MirrorRecord> record = parts.file.record();
-                if (record.isPresent()) {
-                    parts.lock.run(
-                            () -> parts.protection.seal(record.get().volume(), Call.within(Duration.ofSeconds(30))));
-                }
-            } catch (HostException e) {
-                LOG.warn(
-                        "The disk of {}/{} will be verified after the boot: {}",
-                        parts.file.group,
-                        parts.file.volume,
-                        e.getMessage());
-            }
+            Attempt.run(
+                    "stamp the disk of " + parts.file.name() + ", so it will be verified after the boot",
+                    parts.operations::seal);
         }
     }
 }

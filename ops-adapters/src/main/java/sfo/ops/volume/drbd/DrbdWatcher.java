@@ -56,14 +56,9 @@ final class DrbdWatcher implements AutoCloseable {
 
     /** @param inspection takes a test of whether the kernel's state may have changed */
     void add(Path record, Consumer<Predicate<MirrorRecord>> inspection) {
+        var queue = new LinkedBlockingQueue<Runnable>();
         var thread = new ThreadPoolExecutor(
-                0,
-                1,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                watcher.getThreadFactory(),
-                new ThreadPoolExecutor.DiscardPolicy());
+                0, 1, 10, TimeUnit.SECONDS, queue, watcher.getThreadFactory(), watcher.getRejectedExecutionHandler());
         volumes.add(new Watched(record, inspection, thread));
     }
 

@@ -3,7 +3,6 @@ package sfo.ops.volume.engine;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Suspension;
 
 /** Serializes the work on one volume. */
 public final class VolumeLock extends ReentrantLock {
@@ -13,7 +12,11 @@ public final class VolumeLock extends ReentrantLock {
         void run() throws HostException;
     }
 
-    public <T> T get(Suspension.Work<T> work) throws HostException {
+    public interface Query<T, E extends Exception> {
+        T run() throws E;
+    }
+
+    public <T, E extends Exception> T get(Query<T, E> work) throws E {
         lock();
         try {
             return work.run();

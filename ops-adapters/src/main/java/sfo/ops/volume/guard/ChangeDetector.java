@@ -1,9 +1,7 @@
 package sfo.ops.volume.guard;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +16,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.StateFiles;
 
 /**
  * Detects writes to a backing that bypass its mirror, and stores the resulting {@link Trust} beside the volume's
@@ -161,13 +160,7 @@ public final class ChangeDetector {
     }
 
     private static String read(Path file) throws HostException {
-        try {
-            return String.join(" ", Files.readAllLines(file, StandardCharsets.ISO_8859_1))
-                    .strip();
-        } catch (NoSuchFileException absent) {
-            return "";
-        } catch (IOException e) {
-            throw new HostException("cannot read " + file + ": " + e.getMessage(), e);
-        }
+        return String.join(" ", StateFiles.read(file).orElse("").lines().toList())
+                .strip();
     }
 }

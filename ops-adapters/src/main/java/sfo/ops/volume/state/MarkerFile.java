@@ -27,10 +27,8 @@ public record MarkerFile(Path file, String meaning) {
     }
 
     public void clear() throws HostException {
-        Io.TERSE.run("cannot remove " + file, () -> {
-            if (isSet()) {
-                Durable.delete(file);
-            }
-        });
+        if (isSet()) {
+            StateFiles.delete(file);
+        }
     }
 }

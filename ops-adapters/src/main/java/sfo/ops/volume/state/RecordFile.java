@@ -33,6 +33,11 @@ public final class RecordFile {
         this.seen = folder.resolve(volume + ".seen");
     }
 
+    /** "GROUP/VOLUME", as in messages. */
+    public String name() {
+        return group + "/" + volume;
+    }
+
     /** A file of this volume beside its record. */
     public Path sibling(String extension) {
         return file.resolveSibling(volume + "." + extension);
@@ -120,6 +125,10 @@ public final class RecordFile {
 
     public MarkerFile marker(Marker marker) {
         return new MarkerFile(sibling(marker.extension), marker.meaning);
+    }
+
+    public boolean has(Marker marker) {
+        return marker(marker).isSet();
     }
 
     /** The directory of the group's records. */

@@ -331,7 +331,7 @@ class DrbdDiskTest extends Sandbox {
         wasPrimary(Sync.REPLICATING);
         ChangeDetector changes = new ChangeDetector(EXEC, Internals.of(side, RecordFile.class), dir);
         changes.lowerTo(Trust.CHANGED);
-        Internals.of(side, DrbdCopies.class).images(managed).abandon(call());
+        Internals.of(side, DrbdCopies.class).source(managed).abandon(call());
         assertThat(changes.trust()).isEqualTo(Trust.CHANGED);
     }
 }

@@ -26,11 +26,11 @@ class DrbdHealthTest {
     private static DrbdStatus standby(Disk disk) {
         return new DrbdStatus(
                 false,
-                Connection.CONNECTED,
+                Connection.Connected,
                 true,
                 disk,
-                Disk.UP_TO_DATE,
-                Replication.ESTABLISHED,
+                Disk.UpToDate,
+                Replication.Established,
                 0,
                 0,
                 true,
@@ -55,13 +55,13 @@ class DrbdHealthTest {
         long now = System.nanoTime();
         long later = now + Duration.ofHours(1).toNanos();
 
-        assertThat(health.earlierErrors(standby(Disk.DISKLESS), now))
+        assertThat(health.earlierErrors(standby(Disk.Diskless), now))
                 .as("while it starts")
                 .isEmpty();
-        assertThat(health.earlierErrors(standby(Disk.DISKLESS), later)).isPresent();
-        assertThat(health.earlierErrors(standby(Disk.INCONSISTENT), later).map(Fault::kind))
+        assertThat(health.earlierErrors(standby(Disk.Diskless), later)).isPresent();
+        assertThat(health.earlierErrors(standby(Disk.Inconsistent), later).map(Fault::kind))
                 .contains(Fault.Kind.MEDIA);
-        assertThat(health.earlierErrors(standby(Disk.UP_TO_DATE), now)).isPresent();
-        until(() -> health.earlierErrors(standby(Disk.UP_TO_DATE), later).isEmpty());
+        assertThat(health.earlierErrors(standby(Disk.UpToDate), now)).isPresent();
+        until(() -> health.earlierErrors(standby(Disk.UpToDate), later).isEmpty());
     }
 }

@@ -130,12 +130,12 @@ class DrbdNineTest {
 
     @Test
     void theStatusDescribesTheReplicaWhicheverPeerIsListedFirst() throws HostException {
-        assertThat(DrbdEvents.parse(REPLICA_DEAD).map(DrbdStatus::connection)).contains(Connection.CONNECTING);
+        assertThat(DrbdEvents.parse(REPLICA_DEAD).map(DrbdStatus::connection)).contains(Connection.Connecting);
         String thirdCopy = REPLICA_DEAD
                 .replace("Diskless peer-client:yes", "UpToDate peer-client:no")
                 .replace("conn-name:b", "conn-name:b.example.com");
         assertThat(DrbdEvents.parse(thirdCopy, Set.of("a", "b")).map(DrbdStatus::connection))
-                .contains(Connection.CONNECTING);
+                .contains(Connection.Connecting);
     }
 
     @Test

@@ -13,10 +13,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.Samples;
 import sfo.ops.volume.drbd.kernel.DrbdEvents;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
+import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.Observation;
+import sfo.ops.volume.drbd.rules.Provisioning;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
@@ -94,7 +96,16 @@ class DrbdStatesTest {
     }
 
     private static Optional<String> unfit(String said, boolean ours, boolean alone) {
-        return DrbdStates.unfit("r0", DrbdEvents.parse(said).orElseThrow(), ours, alone, Evidence.NO);
+        return unfit(said, ours, alone, Evidence.NO);
+    }
+
+    private static Optional<String> unfit(String said, boolean ours, boolean alone, Evidence diverged) {
+        MirrorRecord record = MirrorRecord.fresh("g1", VOLUME);
+        Set<Condition> conditions = ours ? Set.of() : Set.of(Condition.UNRECORDED);
+        var stamp = new Stamp(SINCE, "boot", "next", SINCE);
+        var facts =
+                new DrbdFacts(VOLUME, record, Set.of(), DrbdEvents.parse(said), Evidence.UNKNOWN, conditions, stamp);
+        return Provisioning.register(record, alone, diverged).decide(facts).refusal();
     }
 
     @Test
@@ -122,12 +133,9 @@ class DrbdStatesTest {
                 .hasValueSatisfying(why -> assertThat(why)
                         .contains("has local writes", "drbdadm adjust r0")
                         .doesNotContain("discard"));
-        assertThat(DrbdStates.unfit("r0", DrbdEvents.parse(SPLIT).orElseThrow(), false, true, Evidence.UNKNOWN)
-                        .orElseThrow())
+        assertThat(unfit(SPLIT, false, true, Evidence.UNKNOWN).orElseThrow())
                 .contains("cannot tell whether the replicas have diverged");
-        assertThat(DrbdStates.unfit("r0", DrbdEvents.parse(SPLIT).orElseThrow(), false, true, Evidence.YES)
-                        .orElseThrow())
-                .contains("--discard-my-data r0");
+        assertThat(unfit(SPLIT, false, true, Evidence.YES).orElseThrow()).contains("--discard-my-data r0");
         String made = said("Secondary", "Connected role:Secondary", "Inconsistent", "Established", "Inconsistent", 0);
         assertThat(unfit(made, true, false))
                 .hasValueSatisfying(why ->

@@ -179,7 +179,7 @@ class ManagedDrbdNineTest extends Sandbox {
     @ParameterizedTest
     @CsvSource({"disabled,true", "/sbin/drbdadm,false"})
     void aModuleThatRunsNoHandlerIsReported(String helper, boolean reported) {
-        assertThat(DrbdFindings.handlerOff("g1", volume, helper + "\n").isPresent())
+        assertThat(new DrbdFindings("g1", volume).handlerOff(helper + "\n").isPresent())
                 .isEqualTo(reported);
     }
 

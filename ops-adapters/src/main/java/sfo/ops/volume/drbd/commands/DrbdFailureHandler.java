@@ -1,17 +1,18 @@
 package sfo.ops.volume.drbd.commands;
 
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
+import sfo.ops.volume.drbd.kernel.DrbdUsage;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.StateFiles;
 import sfo.protocol.model.Volume;
 
 /**
@@ -23,8 +24,6 @@ import sfo.protocol.model.Volume;
  * one.
  */
 public record DrbdFailureHandler(DrbdFiles files, RecordFile file, Volume volume) {
-    private static final List<Path> SOCKET_TABLES = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
-
     /**
      * On DRBD 8.4 the script must never wait for drbdsetup. A command can hold the kernel's netlink lock while it waits for
      * the thread that waits for this script. So the status comes from /proc, and all commands run in the background.
@@ -66,7 +65,7 @@ public record DrbdFailureHandler(DrbdFiles files, RecordFile file, Volume volume
 
     /** Writes the script, unless it is current. */
     public void publish() throws HostException {
-        DrbdFiles.write(
+        StateFiles.write(
                 files.handlerFile(volume),
                 "# Written by simple-failover. DRBD runs this when the disk fails.\n"
                         + assignment("resource", Drbdadm.resource(volume))
@@ -90,11 +89,8 @@ public record DrbdFailureHandler(DrbdFiles files, RecordFile file, Volume volume
     public String sockets() throws HostException {
         String port = String.format(Locale.ROOT, ":%04X", volume.port());
         Pattern socket = Pattern.compile("(\\w+" + port + " \\w+:\\w+|\\w+:\\w+ \\w+" + port + ") 01\\b");
-        List<String> found = new ArrayList<>();
-        for (Path table : SOCKET_TABLES) {
-            socket.matcher(DrbdFiles.read(table).orElse("")).results().forEach(it -> found.add(it.group() + "\n"));
-        }
-        return found.stream().sorted().collect(Collectors.joining());
+        Stream<MatchResult> found = socket.matcher(DrbdUsage.sockets("tcp")).results();
+        return found.map(it -> it.group() + "\n").sorted().collect(Collectors.joining());
     }
 
     /**
@@ -104,7 +100,7 @@ public record DrbdFailureHandler(DrbdFiles files, RecordFile file, Volume volume
      */
     public void follow(DrbdStatus now, String sockets) throws HostException {
         if (!now.isDetached()) {
-            DrbdFiles.write(files.linkFile(volume), now.isEqual() ? sockets : "");
+            StateFiles.write(files.linkFile(volume), now.isEqual() ? sockets : "");
         }
     }
 }

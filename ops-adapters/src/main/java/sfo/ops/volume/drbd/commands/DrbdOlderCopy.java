@@ -14,13 +14,13 @@ import sfo.ops.exec.IoCounters;
 import sfo.ops.volume.ScratchSpace;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
 import sfo.ops.volume.drbd.kernel.Attempt;
-import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.DrbdLayer;
-import sfo.ops.volume.drbd.kernel.DrbdLayer.Use;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
+import sfo.ops.volume.drbd.rules.Action.Use;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.StateFiles;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.OtherCopies;
@@ -52,35 +52,28 @@ public record DrbdOlderCopy(Drbdadm drbdadm, RecordFile file, DrbdDisk local) {
         if (isShortOfSpace()) {
             LOG.warn("Giving up the older state of {}: the disk of {} is nearly full", volume.name(), saving());
         }
-        Attempt.run("drop the older state of " + file.group + "/" + volume.name(), () -> drop(volume, call));
-    }
-
-    void finishRestore(Volume volume, Call call) throws HostException {
-        if (Files.exists(local.restoring())) {
-            restore(volume, call);
-        }
+        Attempt.run("drop the older state of " + file.name(), () -> drop(volume, call));
     }
 
     void keep(Volume volume, DrbdStatus now, Call call) {
-        Attempt.run("keep an older state of " + file.group + "/" + volume.name(), () -> begin(volume, now, call));
-    }
-
-    private void begin(Volume volume, DrbdStatus now, Call call) throws HostException {
-        DrbdLayer layer = local.layer(volume);
-        if (isAtRest(now)
-                && layer.device().isPresent()
-                && !layer.isUsable(Use.OLDER, call)
-                && new ScratchSpace(saving()).isAmple()) {
-            boolean consistent = false;
-            try {
-                layer.take(Use.OLDER, layer.bytes(), saving(), call);
-                consistent = drbdadm.is(volume, DrbdOlderCopy::isAtRest, call);
-            } finally {
-                if (!consistent) {
-                    drop(volume, call);
+        Attempt.run("keep an older state of " + file.name(), () -> {
+            DrbdLayer layer = local.layer(volume);
+            if (isAtRest(now)
+                    && layer.device().isPresent()
+                    && !layer.isUsable(Use.OLDER, call)
+                    && new ScratchSpace(saving()).isAmple()) {
+                boolean consistent = false;
+                try {
+                    layer.take(Use.OLDER, volume, saving(), call);
+                    layer.taken(Use.OLDER);
+                    consistent = drbdadm.is(volume, DrbdOlderCopy::isAtRest, call);
+                } finally {
+                    if (!consistent) {
+                        drop(volume, call);
+                    }
                 }
             }
-        }
+        });
     }
 
     private static boolean isAtRest(DrbdStatus now) {
@@ -90,14 +83,14 @@ public record DrbdOlderCopy(Drbdadm drbdadm, RecordFile file, DrbdDisk local) {
     private void drop(Volume volume, Call call) throws HostException {
         if (Files.exists(saving())) {
             local.layer(volume).drop(Use.OLDER, call);
-            DrbdFiles.delete(saving());
+            StateFiles.delete(saving());
         }
     }
 
     /** Discards the copy. Also ends an interrupted restore, for a disk that is about to be overwritten. */
-    public void forget(Volume volume, Call call) throws HostException {
+    void forget(Volume volume, Call call) throws HostException {
         drop(volume, call);
-        DrbdFiles.delete(local.restoring());
+        StateFiles.delete(local.restoring());
     }
 
     /** Writes the saved blocks back, with DRBD's metadata, and leaves the resource down. Can be repeated after a crash. */
@@ -119,6 +112,6 @@ public record DrbdOlderCopy(Drbdadm drbdadm, RecordFile file, DrbdDisk local) {
         layer.merge(local.restoring(), patient);
         MirrorRecord record = file.need();
         file.save(record.was(record.role(), Sync.OUTDATED, record.since(), record.boot()));
-        DrbdFiles.delete(local.restoring());
+        StateFiles.delete(local.restoring());
     }
 }

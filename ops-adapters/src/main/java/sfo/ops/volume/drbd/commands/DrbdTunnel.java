@@ -85,7 +85,7 @@ public final class DrbdTunnel {
     }
 
     /** Makes {@code member}, identified by {@code publicKey}, the tunnel's only peer. Returns the local public key. */
-    public String exchange(Volume volume, String member, String publicKey, Call call) throws HostException {
+    String exchange(Volume volume, String member, String publicKey, Call call) throws HostException {
         forgetIfAbandoned();
         exchangedAt = System.nanoTime();
 
@@ -158,10 +158,7 @@ public final class DrbdTunnel {
         if (volume.hasTunnel()) {
             return missing(volume).or(this::fault);
         }
-        if (volume.managedDrbd()
-                        .filter(it -> it.devices().containsKey(files.self()))
-                        .isEmpty()
-                || !files.encrypts()) {
+        if (!files.isManaged(volume) || !files.encrypts()) {
             return Optional.empty();
         }
         String name = group + "/" + volume.name();
@@ -172,7 +169,7 @@ public final class DrbdTunnel {
                         + " between the members, and run: sfo cdp encrypt " + name));
     }
 
-    public void remove(Volume volume, Call call) throws HostException {
+    void remove(Volume volume, Call call) throws HostException {
         if (volume.hasTunnel()) {
             endAttempt();
             device(volume).remove(call);

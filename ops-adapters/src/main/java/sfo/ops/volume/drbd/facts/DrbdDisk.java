@@ -17,12 +17,14 @@ import sfo.ops.volume.disk.DiskSamples;
 import sfo.ops.volume.drbd.kernel.Attempt;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.DrbdLayer;
-import sfo.ops.volume.drbd.kernel.DrbdLayer.Use;
 import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
+import sfo.ops.volume.drbd.rules.Action.Use;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.state.MarkerFile;
+import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.StateFiles;
 import sfo.protocol.model.Volume;
 
 /**
@@ -40,7 +42,7 @@ public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile f
             DiskContent found = DiskContent.read(exec, device(volume, call), volume, call);
             if (found.suits(file.group, volume) && !found.uuid().isEmpty()) {
                 identity.write(new DiskIdFile.Id(found.uuid(), ""));
-                DrbdFiles.delete(deviceIdFile());
+                StateFiles.delete(deviceIdFile());
             }
         }
     }
@@ -48,7 +50,7 @@ public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile f
     /** Records the device ID unless the UUID is known. Call when the disk is assigned to the volume. */
     public void learnDevice(Volume volume, Call call) throws HostException {
         if (identity.read().isEmpty()) {
-            DrbdFiles.write(deviceIdFile(), deviceId(device(volume, call)));
+            StateFiles.write(deviceIdFile(), deviceId(device(volume, call)));
         }
     }
 
@@ -67,8 +69,8 @@ public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile f
                             + " and put the right disk's /dev/disk/by-id path in the resource's configuration. If the disk"
                             + " was replaced on purpose, run: drbdadm create-md " + resource + " && rm "
                             + (hasUuid ? identity.path() : deviceIdFile());
-            throw new HostException(device + " is not the disk of volume " + file.group + "/" + volume.name() + ": "
-                    + mismatch.get() + remedy);
+            throw new HostException(
+                    device + " is not the disk of volume " + file.name() + ": " + mismatch.get() + remedy);
         }
     }
 
@@ -91,7 +93,7 @@ public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile f
     }
 
     private Optional<String> recordedDeviceId() throws HostException {
-        return DrbdFiles.read(deviceIdFile()).filter(id -> !id.isEmpty());
+        return StateFiles.read(deviceIdFile()).filter(id -> !id.isEmpty());
     }
 
     /** The ID in printable ASCII, so that it is read back unchanged. */
@@ -139,7 +141,7 @@ public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile f
 
     public void forget() throws HostException {
         identity.delete();
-        DrbdFiles.delete(deviceIdFile());
+        StateFiles.delete(deviceIdFile());
     }
 
     public Path device(Volume volume, Call call) throws HostException {
@@ -147,12 +149,19 @@ public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile f
         if (backing.isPresent()) {
             return backing.get();
         }
-        String path = drbdadm.run(volume, call, "sh-ll-dev");
+        String path = drbdadm.query(volume, call, "sh-ll-dev");
         if (!path.matches("/\\p{Print}+")) {
             throw new HostException(
                     "drbdadm sh-ll-dev printed \"" + path + "\"; expected the path of one backing device");
         }
         return Path.of(path);
+    }
+
+    /** The DRBD device by its minor number, because the named links depend on udev. */
+    public Path resourceDevice(Volume volume, Call call) throws HostException {
+        return volume.managedDrbd().isPresent()
+                ? Drbdadm.managedDevice(volume)
+                : Path.of(drbdadm.query(volume, call, "sh-dev"));
     }
 
     /** A separate file, because a {@link DiskIdFile} must have a UUID. */
@@ -165,10 +174,22 @@ public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile f
         return volume.managedDrbd().map(it -> it.devices().get(files.self())).map(Path::of);
     }
 
+    public Backing managed(Volume volume) throws HostException {
+        if (!files.isManaged(volume)) {
+            throw new HostException("volume " + volume.name() + " has no backing device on " + files.self());
+        }
+        return new Backing(backing(volume).orElseThrow(), volume);
+    }
+
+    /** The managed volume in the record, which may be an earlier one of this name. */
+    public Optional<Volume> recorded() throws HostException {
+        return file.record()
+                .map(MirrorRecord::volume)
+                .filter(volume -> volume.managedDrbd().isPresent());
+    }
+
     public DrbdLayer layer(Volume volume) throws HostException {
-        Path device = backing(volume)
-                .orElseThrow(
-                        () -> new HostException("volume " + volume.name() + " has no managed disk on this appliance"));
+        Path device = managed(volume).path();
         return new DrbdLayer(exec, "sfo-" + volume.managedDrbd().orElseThrow().id(), device, suspension("suspended"));
     }
 
@@ -203,21 +224,21 @@ public record DrbdDisk(Exec exec, Drbdadm drbdadm, DrbdFiles files, RecordFile f
      * another ID. Empty on DRBD 8.4, and before the disk is first attached.
      */
     public Optional<Integer> nodeId(Volume volume) throws HostException {
-        if (backing(volume).isEmpty() || !files.isVersion9()) {
+        if (!files.isManaged(volume) || !files.isVersion9()) {
             return Optional.empty();
         }
-        Optional<Integer> id = DrbdFiles.read(nodeIdFile())
+        Optional<Integer> id = StateFiles.read(nodeIdFile())
                 .filter(text -> text.matches("[01]"))
                 .map(Integer::valueOf);
         if (id.isEmpty()) {
             // Only warn, because the resource file must be written even if the disk has failed.
             id = Attempt.get(
                             "read the node ID of " + Drbdadm.resource(volume),
-                            () -> DrbdSuperblock.read(exec, lowerDevice(volume), Call.within(READ_LIMIT))
-                                    .flatMap(DrbdSuperblock::nodeId))
+                            () -> DrbdSuperblock.read(exec, lowerDevice(volume), Call.within(READ_LIMIT)))
+                    .flatMap(block -> block.flatMap(DrbdSuperblock::nodeId))
                     .filter(found -> found <= 1);
             if (id.isPresent()) {
-                DrbdFiles.write(nodeIdFile(), id.get().toString());
+                StateFiles.write(nodeIdFile(), id.get().toString());
             }
         }
         return id;

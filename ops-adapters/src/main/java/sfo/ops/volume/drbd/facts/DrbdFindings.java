@@ -13,13 +13,11 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** Reports DRBD settings that can lose or stall writes. */
-public final class DrbdFindings {
+public record DrbdFindings(String group, Volume volume) {
     public static final Path HELPER = Path.of("/sys/module/drbd/parameters/usermode_helper");
 
-    private DrbdFindings() {}
-
     /** @param helper the content of {@link #HELPER}; empty if the module is not loaded */
-    public static Optional<Reason> handlerOff(String group, Volume volume, String helper) {
+    public Optional<Reason> handlerOff(String helper) {
         return volume.managedDrbd().isPresent() && helper.strip().equals("disabled")
                 ? Optional.of(ReasonCode.DRBD_HANDLER_OFF.warns(
                         "the DRBD module runs no handler, so after a disk failure, volume " + group + "/"
@@ -28,7 +26,7 @@ public final class DrbdFindings {
                 : Optional.empty();
     }
 
-    public static List<Reason> of(String group, Volume volume, DrbdSettings settings) {
+    public List<Reason> of(DrbdSettings settings) {
         String resource = Drbdadm.resource(volume);
         String subject = "DRBD resource " + resource + " of volume " + group + "/" + volume.name();
         String adjust = " on both appliances, then run: drbdadm adjust " + resource;
@@ -93,7 +91,7 @@ public final class DrbdFindings {
     }
 
     /** Such a resource can serve old data after its disk has failed. */
-    public static Optional<Reason> withoutHandler(String group, Volume volume, DrbdSettings running) {
+    public Optional<Reason> withoutHandler(DrbdSettings running) {
         return volume.managedDrbd().isPresent() && !running.handlesDiskFailures()
                 ? Optional.of(ReasonCode.DRBD_HANDLER_OFF.warns(
                         "the DRBD resource of volume " + group + "/" + volume.name()

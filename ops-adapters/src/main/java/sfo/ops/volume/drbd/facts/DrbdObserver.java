@@ -4,7 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.EnumSet;
+import java.util.EnumMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -16,6 +16,7 @@ import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Gating;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
@@ -35,7 +36,7 @@ public record DrbdObserver(RecordFile file, Drbdadm drbdadm, DrbdDisk local, Inv
         // Equal disks clear the markers. That must not include one which the failure handler has set since the status.
         Set<Marker> markers = now.filter(DrbdStatus::isEqual).isPresent() ? earlier : markers();
         Set<Condition> conditions = now.isPresent() ? conditions(volume, requester, now.get(), call) : Set.of();
-        return of(volume, file.need(), markers, now, conditions);
+        return new DrbdFacts(volume, file.need(), markers, now, Evidence.UNKNOWN, conditions, stamp(file.need()));
     }
 
     /** Runs no command: has the last status, and of the conditions only {@link Condition#UNRECORDED}. */
@@ -43,51 +44,32 @@ public record DrbdObserver(RecordFile file, Drbdadm drbdadm, DrbdDisk local, Inv
         Optional<MirrorRecord> record = file.record();
         MirrorRecord is = record.orElseGet(
                 () -> MirrorRecord.fresh(file.group, volume).was(Role.IDLE, Sync.NEW, Instant.EPOCH, ""));
-        return of(
-                volume, is, markers(), drbdadm.reported(), record.isEmpty() ? Set.of(Condition.UNRECORDED) : Set.of());
+        Set<Condition> conditions = record.isEmpty() ? Set.of(Condition.UNRECORDED) : Set.of();
+        return new DrbdFacts(volume, is, markers(), drbdadm.reported(), Evidence.UNKNOWN, conditions, stamp(is));
     }
 
-    private DrbdFacts of(
-            Volume volume,
-            MirrorRecord record,
-            Set<Marker> markers,
-            Optional<DrbdStatus> now,
-            Set<Condition> conditions) {
-        var stamp =
-                new Stamp(RecordStamps.now(), RecordStamps.boot(), RecordStamps.newSession(), file.lastAlive(record));
-        return new DrbdFacts(volume, record, markers, now, Evidence.UNKNOWN, conditions, stamp);
+    private Stamp stamp(MirrorRecord record) {
+        return new Stamp(RecordStamps.now(), RecordStamps.boot(), RecordStamps.newSession(), file.lastAlive(record));
     }
 
     private Set<Marker> markers() {
-        return Arrays.stream(Marker.values())
-                .filter(marker -> file.marker(marker).isSet())
-                .collect(Collectors.toUnmodifiableSet());
+        return Arrays.stream(Marker.values()).filter(file::has).collect(Collectors.toUnmodifiableSet());
     }
 
     private Set<Condition> conditions(Volume volume, Optional<Claim> requester, DrbdStatus now, Call call)
             throws HostException {
-        Set<Condition> found = EnumSet.noneOf(Condition.class);
+        boolean mayRestore = now.isInconsistent()
+                && !now.isPrimary()
+                && local.backing(volume).isPresent();
+        var found = new EnumMap<Condition, Boolean>(Condition.class);
         // This first call also notes a connection, which ends an invitation.
-        boolean uninvited = invitation.isUninvited(volume, now);
-        for (Condition condition : Condition.values()) {
-            if (switch (condition) {
-                case REFUSED ->
-                    requester.filter(claim -> invitation.wasRefused(now, claim)).isPresent();
-                case UNINVITED -> uninvited;
-                case UNRECORDED -> false;
-                case DISCARDING ->
-                    invitation.isDiscarding(now, file.marker(Marker.DISCARDABLE).isSet());
-                case RETRY_DUE -> drbdadm.isRetryDue();
-                case OLDER_COPY ->
-                    now.isInconsistent()
-                            && !now.isPrimary()
-                            && local.backing(volume).isPresent()
-                            && local.hasOlderCopy(volume, call);
-            }) {
-                found.add(condition);
-            }
-        }
-        return Set.copyOf(found);
+        found.put(Condition.UNINVITED, invitation.isUninvited(volume, now));
+        found.put(Condition.REFUSED, requester.isPresent() && invitation.wasRefused(now, requester.get()));
+        found.put(Condition.DISCARDING, invitation.isDiscarding(now, file.has(Marker.DISCARDABLE)));
+        found.put(Condition.RETRY_DUE, drbdadm.isRetryDue());
+        found.put(Condition.OLDER_COPY, mayRestore && local.hasOlderCopy(volume, call));
+        found.values().removeIf(holds -> !holds);
+        return Set.copyOf(found.keySet());
     }
 
     public Evidence wroteAlone(DrbdFacts facts, Call call) throws HostException {
@@ -116,11 +98,12 @@ public record DrbdObserver(RecordFile file, Drbdadm drbdadm, DrbdDisk local, Inv
         }
         boolean expectsLink = !managed
                 || (facts.is(DrbdStatus::isPrimary) && !facts.record().session().isEmpty());
-        return DrbdStates.of(
-                facts,
-                facts.status()
-                        .filter(_ -> expectsLink)
-                        .map(now -> drbdadm.hasDiverged(volume, now, call))
-                        .orElse(Evidence.NO));
+        Optional<DrbdStatus> now = facts.status().filter(_ -> expectsLink);
+        return DrbdStates.of(facts, now.isPresent() ? drbdadm.hasDiverged(volume, now.get(), call) : Evidence.NO);
+    }
+
+    /** Whether a resync waits at the gate, by the last status. */
+    public boolean isGated() {
+        return drbdadm.was(now -> Gating.holds(now, file.has(Marker.UNSCREENED)));
     }
 }

@@ -1,9 +1,15 @@
 package sfo.ops.volume.drbd.facts;
 
 import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.protocol.model.ResyncProgress;
 
-/** What the agent remembers of DRBD's online verify, which marks the blocks that differ. */
+/** What the agent remembers of DRBD's online verify, which marks the blocks that differ, and of its own check of them. */
 public final class VerifyMemory {
+    public static final ResyncProgress NOT_BEGUN = ResyncProgress.comparing(0, 0);
+
+    /** The progress of the check for which a resync waits. */
+    public volatile ResyncProgress screening = NOT_BEGUN;
+
     /** Whether this agent is waiting for an online verify. */
     private volatile boolean verifying;
 

@@ -14,9 +14,9 @@ public final class Attempt {
     private Attempt() {}
 
     /** Empty after a failure. */
-    public static <T> Optional<T> get(String what, Suspension.Work<Optional<T>> work) {
+    public static <T> Optional<T> get(String what, Suspension.Work<T> work) {
         try {
-            return work.run();
+            return Optional.of(work.run());
         } catch (HostException e) {
             LOG.warn("Cannot {}: {}", what, e.getMessage());
             return Optional.empty();
@@ -27,7 +27,7 @@ public final class Attempt {
     public static boolean run(String what, VolumeLock.Action action) {
         return get(what, () -> {
                     action.run();
-                    return Optional.of(what);
+                    return what;
                 })
                 .isPresent();
     }

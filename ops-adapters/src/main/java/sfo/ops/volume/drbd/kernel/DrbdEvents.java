@@ -15,11 +15,13 @@ import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
 
 /**
- * Parses {@code drbdsetup events2 --now --statistics}, whose output is the same in DRBD 8.4 and 9.
- * {@code status --json} exists only in 9.
+ * Parses what the kernel reports: its log, and {@code drbdsetup events2 --now --statistics}, whose output is the same in
+ * DRBD 8.4 and 9. {@code status --json} exists only in 9.
  */
 public final class DrbdEvents {
     private static final Pattern NODE = Pattern.compile(" peer-node-id:(\\d+)");
+    private static final Pattern SPLIT_BRAIN = Pattern.compile("Split-Brain detected but unresolved");
+    private static final Pattern NEW_ATTEMPT = Pattern.compile("StandAlone -> Unconnected|-> Attaching");
 
     private DrbdEvents() {}
 
@@ -60,11 +62,11 @@ public final class DrbdEvents {
         }
         return Optional.of(new DrbdStatus(
                 "Primary".equals(said.get("resource role")),
-                named(said.getOrDefault("connection connection", "StandAlone"), Connection.CHANGING),
+                named(said.getOrDefault("connection connection", "StandAlone"), Connection.Unconnected),
                 "Primary".equals(said.get("connection role")),
-                named(disk, Disk.UNKNOWN),
-                named(said.getOrDefault("peer-device peer-disk", ""), Disk.UNKNOWN),
-                named(said.getOrDefault("peer-device replication", "Off"), Replication.UNKNOWN),
+                named(disk, Disk.DUnknown),
+                named(said.getOrDefault("peer-device peer-disk", ""), Disk.DUnknown),
+                named(said.getOrDefault("peer-device replication", "Off"), Replication.Unknown),
                 1024 * Long.parseLong(said.getOrDefault("peer-device out-of-sync", "0")),
                 1024 * Long.parseLong(said.getOrDefault("device size", "0")),
                 !"no".equals(said.get("device quorum")),
@@ -78,5 +80,22 @@ public final class DrbdEvents {
                 .filter(state -> state.toString().equals(name))
                 .findFirst()
                 .orElse(otherwise);
+    }
+
+    /**
+     * Whether the kernel log shows that the last attempt to connect found a split brain. The status shows only StandAlone,
+     * as it does after a start, after a disconnect, and when the settings differ from the peer's. No safety decision may
+     * depend on this, because the log can be overwritten.
+     */
+    public static boolean showsSplitBrain(String log, String resource, String minor) {
+        // A log line may contain only the resource name, or only the minor number.
+        Pattern subject =
+                Pattern.compile("\\bdrbd(?: " + Pattern.quote(resource) + "|" + Pattern.quote(minor) + ")[/: ]");
+        return log.lines()
+                .filter(subject.asPredicate())
+                .filter(SPLIT_BRAIN.asPredicate().or(NEW_ATTEMPT.asPredicate()))
+                .reduce((earlier, later) -> later)
+                .filter(SPLIT_BRAIN.asPredicate())
+                .isPresent();
     }
 }

@@ -1,13 +1,11 @@
 package sfo.ops.volume.drbd.kernel;
 
-import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -27,10 +25,9 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import sfo.config.load.Settings;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Io;
-import sfo.ops.exec.Durable;
-import sfo.ops.exec.SecretFile;
+import sfo.ops.volume.drbd.kernel.WireGuardDevice.End;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
+import sfo.ops.volume.state.StateFiles;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 
@@ -56,7 +53,6 @@ public record DrbdFiles(
         Path etc,
         Path run,
         Path driver) {
-    public static final Path DRIVER = Path.of("/proc/drbd");
 
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String SECRET = "[0-9a-f]{48}";
@@ -89,7 +85,7 @@ public record DrbdFiles(
                 settings.data().resolve("drbd"),
                 Path.of("/etc/drbd.d"),
                 settings.run().resolve("drbd").toAbsolutePath(),
-                DRIVER);
+                Path.of("/proc/drbd"));
     }
 
     public Path stub(Volume volume) {
@@ -123,7 +119,7 @@ public record DrbdFiles(
     }
 
     public boolean owns(Volume volume) throws HostException {
-        return read(stub(volume)).equals(Optional.of(stubText(volume)));
+        return StateFiles.read(stub(volume)).equals(Optional.of(stubText(volume)));
     }
 
     public void requireNotForeign(Volume volume) throws HostException {
@@ -134,7 +130,7 @@ public record DrbdFiles(
     }
 
     public ManagedDrbd.Secret secret(String group, Volume volume) throws HostException {
-        return read(secretFile(group, volume))
+        return StateFiles.read(secretFile(group, volume))
                 .filter(text -> text.matches(SECRET))
                 .map(ManagedDrbd.Secret::new)
                 .orElseThrow(() -> new HostException("the DRBD secret " + secretFile(group, volume)
@@ -153,25 +149,28 @@ public record DrbdFiles(
         if (!secret.value().matches(SECRET)) {
             throw new HostException("the DRBD secret of volume " + volume.name() + " is malformed");
         }
-        write(secretFile(group, volume), secret.value());
+        StateFiles.write(secretFile(group, volume), secret.value());
     }
 
     /** Writes the files that are missing or outdated. Does nothing for a volume that is not managed on this appliance. */
     public void publish(String group, Volume volume, Local local) throws HostException {
-        if (volume.managedDrbd()
-                .filter(managed -> managed.devices().containsKey(self))
-                .isPresent()) {
+        if (isManaged(volume)) {
             requireNotForeign(volume);
-            String host =
-                    read(Path.of("/proc/sys/kernel/hostname")).orElse(self).strip();
-            write(resourceFile(volume), text(volume, host, secret(group, volume), local));
-            write(stub(volume), stubText(volume));
+            String host = StateFiles.read(Path.of("/proc/sys/kernel/hostname"))
+                    .orElse(self)
+                    .strip();
+            StateFiles.write(resourceFile(volume), text(volume, host, secret(group, volume), local));
+            StateFiles.write(stub(volume), stubText(volume));
         }
     }
 
+    /** Whether the volume is managed, and has a disk on this appliance. */
+    public boolean isManaged(Volume volume) {
+        return volume.managedDrbd().filter(it -> it.devices().containsKey(self)).isPresent();
+    }
+
     public boolean isPeer(Volume volume, String member) {
-        return !member.equals(self)
-                && volume.managedDrbd().orElseThrow().devices().containsKey(member);
+        return peers(volume).contains(member);
     }
 
     /** The member that has this mirror address. */
@@ -194,7 +193,7 @@ public record DrbdFiles(
 
     /** The peer that the resource file names. */
     public Optional<String> publishedPeer(Volume volume) throws HostException {
-        return read(resourceFile(volume))
+        return StateFiles.read(resourceFile(volume))
                 .map(PEER::matcher)
                 .filter(Matcher::find)
                 .map(match -> match.group(1));
@@ -202,18 +201,18 @@ public record DrbdFiles(
 
     /** Whether the resource file names the tunnel's addresses; empty if there is no file. */
     public Optional<Boolean> publishesTunnel(Volume volume) throws HostException {
-        return read(resourceFile(volume))
-                .map(text -> text.contains("address " + WireGuardDevice.End.FIRST.address(volume.port()) + ":"));
+        return StateFiles.read(resourceFile(volume))
+                .map(text -> text.contains("address " + End.FIRST.address(volume.port()) + ":"));
     }
 
     /** Whether the host has DRBD 9, which moved the fencing option from the disk to the connection. */
     public boolean isVersion9() throws HostException {
-        return read(driver).orElse("").startsWith("version: 9");
+        return StateFiles.read(driver).orElse("").startsWith("version: 9");
     }
 
     /** Whether {@code suspend-io} freezes the file system by default. */
     public boolean freezesAtSuspension() throws HostException {
-        return read(driver).orElse("").matches("(?s)version: 9\\.([3-9]|\\d\\d).*");
+        return StateFiles.read(driver).orElse("").matches("(?s)version: 9\\.([3-9]|\\d\\d).*");
     }
 
     /**
@@ -244,7 +243,10 @@ public record DrbdFiles(
         Set<String> pair = new TreeSet<>(List.of(self, peer));
         StringBuilder hosts = new StringBuilder();
         for (String member : pair) {
-            String name = member.equals(self) ? host : member.equalsIgnoreCase(host) ? member + ".peer" : member;
+            boolean here = member.equals(self);
+            String name = here ? host : member.equalsIgnoreCase(host) ? member + ".peer" : member;
+            Optional<String> nodeId = local.nodeId().map(id -> "\n    node-id " + (here ? id : 1 - id) + ";");
+            End end = End.of(member, here ? peer : self);
             hosts.append(String.format(
                     Locale.ROOT,
                     """
@@ -259,19 +261,13 @@ public record DrbdFiles(
               }
             """,
                     name,
-                    local.nodeId()
-                            .map(id -> "\n    node-id " + (member.equals(self) ? id : 1 - id) + ";")
-                            .orElse(""),
-                    volume.hasTunnel()
-                            ? WireGuardDevice.End.of(member, member.equals(self) ? peer : self)
-                                    .address(volume.port())
-                            : address(member),
+                    nodeId.orElse(""),
+                    volume.hasTunnel() ? end.address(volume.port()) : address(member),
                     volume.port(),
                     managed.minor(),
-                    local.layer()
-                            .filter(layer -> member.equals(self))
-                            .map(Path::toString)
-                            .orElse(managed.devices().get(member)),
+                    here && local.layer().isPresent()
+                            ? local.layer().get()
+                            : managed.devices().get(member),
                     ManagedDrbd.deviceBytes(volume.bytes()) >> 10));
         }
         long rate = resyncLimit == 0 ? MAX_RATE : Math.max(250, Math.min(MAX_RATE, resyncLimit >> 10));
@@ -349,38 +345,14 @@ public record DrbdFiles(
 
     public void unpublish(Volume volume) throws HostException {
         if (owns(volume)) {
-            delete(stub(volume));
+            StateFiles.delete(stub(volume));
         }
-        delete(resourceFile(volume));
-        delete(handlerFile(volume));
-        delete(linkFile(volume));
+        StateFiles.delete(resourceFile(volume));
+        StateFiles.delete(handlerFile(volume));
+        StateFiles.delete(linkFile(volume));
     }
 
     public void forgetSecret(String group, Volume volume) throws HostException {
-        delete(secretFile(group, volume));
-    }
-
-    public static Optional<String> read(Path file) throws HostException {
-        try {
-            return Optional.of(Files.readString(file, StandardCharsets.ISO_8859_1));
-        } catch (NoSuchFileException absent) {
-            return Optional.empty();
-        } catch (IOException e) {
-            throw new HostException("cannot read " + file + ": " + e.getMessage(), e);
-        }
-    }
-
-    public static void write(Path file, String text) throws HostException {
-        if (read(file).equals(Optional.of(text))) {
-            return;
-        }
-        Io.TERSE.run("cannot write " + file, () -> {
-            Files.createDirectories(file.resolveSibling(""));
-            SecretFile.write(file, text);
-        });
-    }
-
-    public static void delete(Path file) throws HostException {
-        Io.TERSE.run("cannot remove " + file, () -> Durable.delete(file));
+        StateFiles.delete(secretFile(group, volume));
     }
 }

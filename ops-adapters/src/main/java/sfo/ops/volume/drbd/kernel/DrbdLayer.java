@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
@@ -26,6 +27,10 @@ import sfo.ops.exec.Poll;
 import sfo.ops.exec.Suspension;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.BlockStat;
+import sfo.ops.volume.drbd.rules.Action.Use;
+import sfo.ops.volume.state.StateFiles;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Volume;
 
 /**
  * The device-mapper device between a managed resource and its disk. It maps the whole disk one to one, so it stores
@@ -39,14 +44,6 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
     /** The time limit of a suspension. It exceeds the 5 s that {@code dmsetup remove --retry} may spend on retries. */
     private static final Duration LONGEST_SUSPENSION = Duration.ofSeconds(8);
 
-    public enum Use {
-        DRILL,
-        IMAGE,
-        SYNC,
-        /** A snapshot that includes DRBD's metadata, so that it can be written back to the disk. */
-        OLDER
-    }
-
     public static List<Lack> lacks() {
         return Tools.lacks(Map.of("dmsetup", "dmsetup"), false, "dm-snapshot");
     }
@@ -59,19 +56,15 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
     /** Whether the layer exists and maps this disk. */
     public boolean covers() throws HostException {
         Optional<Path> below = BlockStat.directory(disk);
-        try {
-            Optional<Path> layer = device().flatMap(BlockStat::directory);
-            return layer.isPresent()
-                    && below.isPresent()
-                    && Files.exists(layer.get()
-                            .resolve("slaves")
-                            .resolve(below.get().toRealPath().getFileName()));
-        } catch (IOException e) {
-            throw new HostException("cannot inspect " + disk + ": " + e.getMessage(), e);
+        Optional<Path> layer = device().flatMap(BlockStat::directory);
+        if (layer.isEmpty() || below.isEmpty()) {
+            return false;
         }
+        Path real = Io.TERSE.get("cannot inspect " + disk, below.get()::toRealPath);
+        return Files.exists(layer.get().resolve("slaves").resolve(real.getFileName()));
     }
 
-    public Optional<Path> snapshot(Use use) throws HostException {
+    private Optional<Path> snapshot(Use use) throws HostException {
         return find(nameOf(use));
     }
 
@@ -82,7 +75,7 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
     /** Finds the mapping's device without the links in /dev/mapper, which need udev. */
     private static Optional<Path> find(String mapping) throws HostException {
         for (Path entry : Io.TERSE.list("cannot list /sys/block", Path.of("/sys/block"), "dm-*")) {
-            if (DrbdFiles.read(entry.resolve("dm/name")).map(String::strip).equals(Optional.of(mapping))) {
+            if (StateFiles.read(entry.resolve("dm/name")).map(String::strip).equals(Optional.of(mapping))) {
                 return Optional.of(Path.of("/dev").resolve(entry.getFileName()));
             }
         }
@@ -127,12 +120,13 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
     }
 
     /**
-     * Takes a writable snapshot of the disk's first {@code bytes}, and returns its device.
+     * Takes a writable snapshot. Except for {@link Use#OLDER}, it excludes DRBD's metadata at the end of the disk.
      *
      * @param store where to create the sparse file that holds the changed blocks
      */
-    public Path take(Use use, long bytes, Path store, Call call) throws HostException {
+    public void take(Use use, Volume volume, Path store, Call call) throws HostException {
         long sectors = sectors(required());
+        long bytes = use == Use.OLDER ? sectors * SECTOR : ManagedDrbd.deviceBytes(volume.bytes());
         drop(use, call);
         createStore(store, bytes);
         String loop = attach(store, call);
@@ -149,6 +143,10 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
         } finally {
             detach(loop);
         }
+    }
+
+    /** The device of a snapshot that has just been taken. */
+    public Path taken(Use use) throws HostException {
         return snapshot(use).orElseThrow(() -> new HostException("the snapshot " + nameOf(use) + " has vanished"));
     }
 
@@ -200,7 +198,7 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
         return used.group(1).equals(used.group(2));
     }
 
-    public Path required() throws HostException {
+    private Path required() throws HostException {
         Optional<Path> device = device();
         if (device.isPresent()) {
             return device.get();
@@ -240,7 +238,7 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
                 dmsetup("--nolockfs", "suspend", name), dmsetup("--nolockfs", "resume", name), LONGEST_SUSPENSION);
         return suspension.during(commands, call, () -> {
             dm(call, arguments);
-            return DrbdFiles.read(state).orElse("").startsWith("1");
+            return StateFiles.read(state).orElse("").startsWith("1");
         });
     }
 
@@ -253,9 +251,8 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
      * creates /dev/dm-N by itself.
      */
     private static List<String> dmsetup(String... arguments) {
-        List<String> argv = new ArrayList<>(List.of("dmsetup", "--noudevrules", "--noudevsync"));
-        argv.addAll(List.of(arguments));
-        return argv;
+        return Stream.concat(Stream.of("dmsetup", "--noudevrules", "--noudevsync"), Stream.of(arguments))
+                .toList();
     }
 
     /** Attaches a loop device to the store, with direct I/O if its file system supports that. */
@@ -298,16 +295,12 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
         }
     }
 
-    public long bytes() throws HostException {
-        return sectors(required()) * SECTOR;
-    }
-
     private static long sectors(Path device) throws HostException {
         return size(device) / SECTOR;
     }
 
     public static long size(Path device) throws HostException {
-        try {
+        return Io.TERSE.get("cannot read " + device, () -> {
             if (!Files.exists(device) || ((int) Files.getAttribute(device, "unix:mode") & 0xF000) != 0x6000) {
                 throw new HostException(
                         device + " is not a block device; to list the disks, run: ls -l /dev/disk/by-id");
@@ -315,8 +308,6 @@ public record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension
             try (FileChannel channel = FileChannel.open(device, StandardOpenOption.READ)) {
                 return channel.size();
             }
-        } catch (IOException e) {
-            throw new HostException("cannot read " + device + ": " + e.getMessage(), e);
-        }
+        });
     }
 }

@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.state.StateFiles;
 
 /** The names, minors, ports and disks that the DRBD configuration of this host reserves. */
 public record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer> ports, Set<String> disks) {
@@ -20,14 +21,21 @@ public record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer>
      * Reads the host's DRBD configuration.
      *
      * @param except a resource to leave out
+     * @param active whether to add the minors and TCP ports that are in use, but that no configuration file names
      */
-    public static DrbdUsage read(Exec exec, String except, Call call) throws HostException {
+    public static DrbdUsage read(Exec exec, String except, boolean active, Call call) throws HostException {
         Exec.Output dump = exec.run(call, "drbdadm", "dump");
         if (!dump.ok() && !dump.err().contains("no resources defined")) {
             // Leave drbdadm's output out of the message, because it can contain secrets.
             throw new HostException("the DRBD configuration of this host is invalid; for details, run: drbdadm dump");
         }
-        return parse(dump.out(), except);
+        DrbdUsage usage = parse(dump.out(), except);
+        if (active) {
+            String devices = StateFiles.read(Path.of("/proc/diskstats")).orElse("");
+            all(Pattern.compile(" drbd(\\d+) "), devices).forEach(minor -> usage.minors.add(Integer.valueOf(minor)));
+            usage.ports.addAll(ports("tcp", ":([0-9A-F]{4}) 0+:0000 0A "));
+        }
+        return usage;
     }
 
     public static DrbdUsage parse(String dump, String except) {
@@ -45,28 +53,20 @@ public record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer>
         return usage;
     }
 
-    /** The DRBD minor numbers that exist in the kernel, including any that no configuration file names. */
-    public static List<Integer> activeMinors() throws HostException {
-        String status = DrbdFiles.read(Path.of("/proc/diskstats")).orElse("");
-        return all(Pattern.compile(" drbd(\\d+) "), status).stream()
-                .map(Integer::valueOf)
-                .toList();
-    }
-
-    public static List<Integer> listeningPorts() throws HostException {
-        return ports("tcp", ":([0-9A-F]{4}) 0+:0000 0A ");
-    }
-
     public static List<Integer> udpPorts() throws HostException {
         return ports("udp", ": [0-9A-F]+:([0-9A-F]{4}) ");
     }
 
     private static List<Integer> ports(String protocol, String pattern) throws HostException {
-        String sockets = DrbdFiles.read(Path.of("/proc/net", protocol)).orElse("")
-                + DrbdFiles.read(Path.of("/proc/net", protocol + "6")).orElse("");
-        return all(Pattern.compile(pattern), sockets).stream()
+        return all(Pattern.compile(pattern), sockets(protocol)).stream()
                 .map(hex -> Integer.valueOf(hex, 16))
                 .toList();
+    }
+
+    /** The kernel's tables of sockets, for IPv4 and IPv6. */
+    public static String sockets(String protocol) throws HostException {
+        return StateFiles.read(Path.of("/proc/net", protocol)).orElse("")
+                + StateFiles.read(Path.of("/proc/net", protocol + "6")).orElse("");
     }
 
     private static List<String> all(Pattern pattern, String text) {

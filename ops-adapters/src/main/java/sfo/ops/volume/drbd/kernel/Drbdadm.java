@@ -60,6 +60,11 @@ public final class Drbdadm {
         return need(command(arguments, List.of(resource(volume))), call);
     }
 
+    /** Like {@link #run}, for a command that changes nothing. */
+    public String query(Volume volume, Call call, String... arguments) throws HostException {
+        return run(volume, call, arguments);
+    }
+
     /** Runs drbdadm on the connection to the other appliance only. A tiebreaker must stay connected to keep quorum. */
     public String onReplica(Volume volume, Call call, String... arguments) throws HostException {
         return need(command(arguments, replica(volume, call)), call);
@@ -95,16 +100,11 @@ public final class Drbdadm {
     }
 
     public DrbdSettings configured(Volume volume, Call call) throws HostException {
-        return DrbdSettings.configured(run(volume, call, "--dry-run", "up"));
+        return DrbdSettings.configured(query(volume, call, "--dry-run", "up"));
     }
 
     public DrbdSettings running(Volume volume, Call call) throws HostException {
         return DrbdSettings.running(exec.need(call, "drbdsetup", "show", resource(volume)));
-    }
-
-    /** The DRBD device by its minor number, because the named links depend on udev. */
-    public Path device(Volume volume, Call call) throws HostException {
-        return volume.managedDrbd().isPresent() ? managedDevice(volume) : Path.of(run(volume, call, "sh-dev"));
     }
 
     /** Empty if the resource is down. Throws if that is not known. */
@@ -159,12 +159,11 @@ public final class Drbdadm {
             return Evidence.NO;
         }
         // A resource that is up has logged something, so an empty log was refused or has been overwritten.
-        return Attempt.get(
-                        "read the kernel log for " + resource(volume),
-                        () -> Optional.of(exec.pipe(call, List.of("dmesg"), List.of("grep", "--text", "drbd"))
-                                .out()))
+        List<String> grep = List.of("grep", "--text", "drbd");
+        return Attempt.get("read the kernel log for " + resource(volume), () -> exec.pipe(call, List.of("dmesg"), grep))
+                .map(Exec.Output::out)
                 .filter(log -> !log.isBlank())
-                .map(log -> Evidence.of(DrbdKernelLog.showsSplitBrain(log, resource(volume), now.minor())))
+                .map(log -> Evidence.of(DrbdEvents.showsSplitBrain(log, resource(volume), now.minor())))
                 .orElse(Evidence.UNKNOWN);
     }
 

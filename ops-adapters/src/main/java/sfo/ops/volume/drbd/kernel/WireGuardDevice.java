@@ -2,7 +2,6 @@ package sfo.ops.volume.drbd.kernel;
 
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -110,12 +109,10 @@ public record WireGuardDevice(Exec exec, int port) {
 
     /** The MTU of the interface that has this address; empty if no interface has it. */
     private static Optional<Integer> mtuAt(InetAddress address) throws HostException {
-        try {
+        return Io.TERSE.get("cannot list the network interfaces", () -> {
             NetworkInterface owner = NetworkInterface.getByInetAddress(address);
             return owner == null ? Optional.empty() : Optional.of(owner.getMTU());
-        } catch (SocketException e) {
-            throw new HostException("cannot list the network interfaces: " + e.getMessage(), e);
-        }
+        });
     }
 
     /** Creates the device if it is missing, and returns its public key. Only the kernel keeps the private key. */
@@ -146,8 +143,7 @@ public record WireGuardDevice(Exec exec, int port) {
             throw new HostException("the peer's public key is malformed; expected 32 bytes in Base64");
         }
         // A packet filter that admits only the tunnelled connection, because other services may trust a client that has
-        // a
-        // loopback address.
+        // a loopback address.
         replaceFilter("""
                 table ip %1$s {
                   chain input {

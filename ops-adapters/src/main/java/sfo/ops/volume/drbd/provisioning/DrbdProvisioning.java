@@ -2,6 +2,7 @@ package sfo.ops.volume.drbd.provisioning;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -10,59 +11,91 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
-import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.DeviceGrowth;
+import sfo.ops.volume.ExistingVolumes;
+import sfo.ops.volume.Growth;
 import sfo.ops.volume.disk.DiskSamples;
-import sfo.ops.volume.drbd.commands.DrbdLifecycle;
-import sfo.ops.volume.drbd.commands.DrbdLink;
-import sfo.ops.volume.drbd.commands.DrbdOlderCopy;
-import sfo.ops.volume.drbd.commands.DrbdProtection;
+import sfo.ops.volume.drbd.commands.DrbdHost;
 import sfo.ops.volume.drbd.commands.DrbdTunnel;
 import sfo.ops.volume.drbd.facts.DrbdDisk;
+import sfo.ops.volume.drbd.facts.DrbdObserver;
 import sfo.ops.volume.drbd.kernel.DrbdFiles;
 import sfo.ops.volume.drbd.kernel.DrbdLayer;
 import sfo.ops.volume.drbd.kernel.DrbdUsage;
 import sfo.ops.volume.drbd.kernel.Drbdadm;
+import sfo.ops.volume.drbd.rules.Command;
 import sfo.ops.volume.drbd.rules.DrbdFacts;
-import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
-import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
-import sfo.ops.volume.fs.FileSystems;
+import sfo.ops.volume.drbd.rules.Provisioning;
+import sfo.ops.volume.drbd.rules.Rule;
+import sfo.ops.volume.engine.VolumeLock;
+import sfo.ops.volume.fs.FileSystemExtent;
 import sfo.ops.volume.state.Evidence;
-import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.ops.volume.state.StateFiles;
+import sfo.protocol.control.ExistingData;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /**
- * Creates and removes one volume. Call with the volume locked.
- *
+ * Gathers what the rules of {@link Provisioning} must know, and has them run. Call with the volume locked, except to grow
+ * it and to get its secret.
  */
 public record DrbdProvisioning(
         Exec exec,
         Drbdadm drbdadm,
         DrbdFiles files,
+        VolumeLock lock,
         RecordFile file,
-
         DrbdDisk local,
-        DiskErrors errors,
-        DrbdLink link,
+        DrbdObserver observer,
         DrbdTunnel tunnel,
-        DrbdOlderCopy older,
-        DrbdProtection protection,
-        DrbdLifecycle lifecycle) {
+        DrbdHost host)
+        implements DeviceGrowth {
     private static final Pattern MEMORY = Pattern.compile("MemTotal: +(\\d+) kB");
 
-    private Backing backing(Volume volume) throws HostException {
-        String device = volume.managedDrbd().orElseThrow().devices().get(files.self());
-        if (device == null) {
-            throw new HostException("volume " + volume.name() + " has no backing device on " + files.self());
+    /** Internal metadata has one bit for each 4 KiB of the device, and a fixed part. */
+    private static final long BYTES_PER_BITMAP_BYTE = 32_768;
+
+    private static final long FIXED_METADATA = 40 << 10;
+
+    /** See {@code DrbdProvider.survey}. */
+    public static ManagedDrbd.Survey survey(Exec exec, DrbdFiles files, String device, Call call) throws HostException {
+        if (!Drbdadm.lacks().isEmpty()) {
+            throw new HostException("the DRBD module or drbd-utils is missing; for details, run: sfo plugin list");
         }
-        return new Backing(Path.of(device), volume);
+        DrbdUsage usage = DrbdUsage.read(exec, "", true, call);
+        usage.ports().addAll(DrbdUsage.udpPorts());
+        return new ManagedDrbd.Survey(
+                files.addresses().get().getOrDefault(files.self(), ""),
+                DrbdLayer.size(Path.of(device)),
+                List.copyOf(usage.minors()),
+                List.copyOf(usage.ports()),
+                FileSystemExtent.of(Path.of(device)).orElse(0),
+                files.encrypts(),
+                sectorBytes(exec, Path.of(device), call),
+                DrbdTunnel.lack());
     }
 
-    void requireCapacity(Volume volume) throws HostException {
-        Path device = backing(volume).path();
+    private static int sectorBytes(Exec exec, Path device, Call call) throws HostException {
+        return Integer.parseInt(
+                exec.need(call, "blockdev", "--getss", device.toString()).strip());
+    }
+
+    /** Generates the secret, unless the resource has been created with one. */
+    public ManagedDrbd.Secret secret(Volume volume) throws HostException {
+        if (!observer.known(volume).isRecorded()) {
+            files.generateSecret(file.group, volume);
+        }
+        return files.secret(file.group, volume);
+    }
+
+    private void requireCapacity(Volume volume) throws HostException {
+        Path device = local.managed(volume).path();
         long capacity = ManagedDrbd.capacity(DrbdLayer.size(device));
         if (capacity < volume.bytes()) {
             throw new HostException(device + " holds " + capacity + " bytes besides DRBD's metadata; volume "
@@ -74,9 +107,9 @@ public record DrbdProvisioning(
      * Throws if DRBD's bitmap would take more than half of the memory. It has one bit for each 4 KiB, and cannot be
      * swapped or reclaimed.
      */
-    static void requireMemory(Volume volume) throws HostException {
+    private static void requireMemory(Volume volume) throws HostException {
         long bitmapMebibytes = volume.bytes() >> 35;
-        Matcher total = MEMORY.matcher(DrbdFiles.read(Path.of("/proc/meminfo")).orElse(""));
+        Matcher total = MEMORY.matcher(StateFiles.read(Path.of("/proc/meminfo")).orElse(""));
         if (total.find() && 2 * bitmapMebibytes > Long.parseLong(total.group(1)) >> 10) {
             throw new HostException("DRBD needs " + bitmapMebibytes + " MiB for the bitmap of volume " + volume.name()
                     + ", more than half of this appliance's memory; add memory, or use a smaller volume");
@@ -85,72 +118,58 @@ public record DrbdProvisioning(
 
     /** Whether this appliance has a replica of this exact resource, on the same disk. */
     private boolean isIntact(Volume volume, Call call) throws HostException {
-        Optional<Volume> recorded = recorded(file).filter(known -> id(known).equals(id(volume)));
-        if (recorded.isEmpty()
-                || !backing(recorded.get()).path().equals(backing(volume).path())) {
+        Optional<Volume> recorded = local.recorded().filter(known -> DrbdFacts.isSameResource(known, volume));
+        Backing disk = local.managed(volume);
+        if (recorded.isEmpty() || !local.managed(recorded.get()).path().equals(disk.path())) {
             return false;
         }
         Optional<DrbdStatus> now = drbdadm.status(volume, call);
-        if (now.isPresent()) {
-            return !now.get().isDetached();
-        }
-        return backing(volume).signatures(exec, call).contains("drbd")
-                && local.isSame(backing(volume).path(), volume, call);
-    }
-
-    static Optional<Volume> recorded(RecordFile file) throws HostException {
-        return file.record()
-                .map(MirrorRecord::volume)
-                .filter(volume -> volume.managedDrbd().isPresent());
-    }
-
-    static String id(Volume volume) {
-        return volume.managedDrbd().orElseThrow().id();
+        return now.isPresent()
+                ? !now.get().isDetached()
+                : disk.signatures(exec, call).contains("drbd") && local.isSame(disk.path(), volume, call);
     }
 
     /** See {@code Mirror.checkBacking}. */
-    public void check(Volume volume, boolean wipe, Call call) throws HostException {
-        Backing backing = backing(volume);
+    public void checkBacking(Volume volume, boolean wipe, Call call) throws HostException {
+        if (volume.managedDrbd().isEmpty()) {
+            return;
+        }
+        Backing backing = local.managed(volume);
+        Path disk = backing.path();
         requireCapacity(volume);
         if (isIntact(volume, call)) {
             tunnel.requirePossible(volume);
             return;
         }
         requireMemory(volume);
-        Optional<DrbdStatus> now = checkNames(volume, call);
+        boolean up = checkNames(volume, call);
         for (RecordFile other : RecordFile.all(files.data().resolveSibling("mirror"))) {
             String used = other.need().volume().backing().getOrDefault(files.self(), "");
-            if (!used.isEmpty() && isSame(Path.of(used), backing.path())) {
-                throw new HostException(
-                        backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
+            if (!used.isEmpty() && isSame(Path.of(used), disk)) {
+                throw new HostException(disk + " is the backing storage of volume " + other.name());
             }
         }
-        Optional<Volume> former = recorded(file);
-        boolean sameDisk = former.isPresent() && isSame(backing(former.get()).path(), backing.path());
+        Optional<Volume> former = local.recorded();
+        boolean sameDisk =
+                former.isPresent() && isSame(local.managed(former.get()).path(), disk);
         // Skip the in-use check if our own resource is using the disk, directly or through its layer. That is possible
         // even if the volume's record is gone.
-        boolean ownHolder = local.layer(former.filter(any -> sameDisk).orElse(volume))
-                        .covers()
-                || (now.isPresent()
-                        && (sameDisk || isSame(Path.of(drbdadm.run(volume, call, "sh-ll-dev")), backing.path())));
+        boolean ownHolder = local.layer(sameDisk ? former.get() : volume).covers()
+                || (up && (sameDisk || isSame(Path.of(drbdadm.query(volume, call, "sh-ll-dev")), disk)));
         if (!ownHolder) {
             backing.needUnused();
         }
-        String found = wipe ? "" : backing.signatures(exec, call);
-        if (!wipe && found.isEmpty()) {
-            found = new DiskSamples(backing).data(call).orElse("");
-        }
-        // Accept a disk that holds only the DRBD metadata from an interrupted creation of this volume.
-        boolean unfinished =
-                sameDisk && found.equals("drbd") && file.need().claim().isNone();
-        if (!found.isEmpty() && !unfinished) {
-            throw new HostException(backing.path() + " is not empty (" + found + "); to erase it, add --wipe");
+        if (!wipe) {
+            String signatures = backing.signatures(exec, call);
+            String found =
+                    signatures.isEmpty() ? new DiskSamples(backing).data(call).orElse("") : signatures;
+            host.applyKnown(volume, Provisioning.checkEmpty(disk.toString(), found, sameDisk), call);
         }
     }
 
     public void checkConvertible(Volume volume, Call call) throws HostException {
         requireCapacity(volume);
-        Path device = backing(volume).path();
+        Path device = local.managed(volume).path();
         requireMemory(volume);
         int sector = sectorBytes(exec, device, call);
         if (sector != 512) {
@@ -163,52 +182,26 @@ public record DrbdProvisioning(
         checkNames(volume, call);
     }
 
-    /**
-     * Throws if the resource's name, minor, port or disk belongs to another resource. Returns the status of this
-     * volume's resource.
-     */
-    Optional<DrbdStatus> checkNames(Volume volume, Call call) throws HostException {
+    /** Returns whether the resource is up. */
+    private boolean checkNames(Volume volume, Call call) throws HostException {
         files.requireNotForeign(volume);
         tunnel.requirePossible(volume);
         boolean ours = files.owns(volume);
-        Optional<DrbdStatus> now = drbdadm.status(volume, call);
+        boolean up = drbdadm.status(volume, call).isPresent();
         String resource = Drbdadm.resource(volume);
-        if (now.filter(DrbdStatus::isPrimary).isPresent() && isRecorded(volume)) {
-            if (!now.get().isDetached() || !now.get().peerHasEveryWrite()) {
-                throw new HostException("volume " + volume.name() + " is served here, so its disk can be replaced only"
-                        + " after it has failed, and while the replica is connected");
-            }
-        } else if (now.isPresent() && (!ours || now.get().isPrimary())) {
-            throw new HostException("DRBD resource " + resource + " already exists; choose another volume name");
-        }
-        DrbdUsage others = DrbdUsage.read(exec, ours ? resource : "", call);
-        if (others.resources().contains(resource)) {
-            throw new HostException("DRBD resource " + resource + " already exists; choose another volume name");
-        }
-        if (now.isEmpty()) {
-            others.minors().addAll(DrbdUsage.activeMinors());
-            others.ports().addAll(DrbdUsage.listeningPorts());
-        }
+        DrbdUsage others = DrbdUsage.read(exec, ours ? resource : "", !up, call);
         int minor = volume.managedDrbd().orElseThrow().minor();
-        if (others.minors().contains(minor) || others.ports().contains(volume.port())) {
-            throw new HostException("DRBD minor " + minor + " or TCP port " + volume.port() + " is already in use");
-        }
-        Path device = backing(volume).path();
+        boolean numberTaken = others.minors().contains(minor) || others.ports().contains(volume.port());
+        Path device = local.managed(volume).path();
+        Optional<String> takenDisk = Optional.empty();
         for (String disk : others.disks()) {
             if (isSame(Path.of(disk), device)) {
-                throw new HostException(
-                        device + " is configured as the disk of another DRBD resource; see: drbdadm dump");
+                takenDisk = Optional.of(device.toString());
             }
         }
-        return now;
-    }
-
-    private boolean isRecorded(Volume volume) throws HostException {
-        return recorded(file).filter(known -> id(known).equals(id(volume))).isPresent();
-    }
-
-    private boolean isServed() {
-        return drbdadm.reported().filter(DrbdStatus::isPrimary).isPresent();
+        boolean nameTaken = others.resources().contains(resource);
+        host.applyKnown(volume, Provisioning.checkNames(ours, nameTaken, numberTaken, takenDisk), call);
+        return up;
     }
 
     private static boolean isSame(Path first, Path second) throws HostException {
@@ -218,190 +211,129 @@ public record DrbdProvisioning(
     }
 
     public void wipe(Volume volume, Call call) throws HostException {
-        if (!isIntact(volume, call)) {
-            check(volume, true, call);
-            if (isServed()) {
-                removeLayer(volume, call);
-            } else {
-                removeFormer(volume, call);
-            }
-            backing(volume).wipeSignatures(exec, call);
-            new DiskSamples(backing(volume)).eraseFrom(0, call);
+        if (volume.managedDrbd().isPresent() && !isIntact(volume, call)) {
+            checkBacking(volume, true, call);
+            host.applyKnown(volume, Provisioning.WIPE, call);
         }
     }
 
-    /**
-     * Writes the resource's files and metadata, unless this appliance already has an intact replica.
-     *
-     * @param source whether this replica is the source of the first synchronization
-     */
+    /** Writes a managed resource's files and metadata, unless its replica here is intact. Then registers the volume. */
     public void create(Volume volume, boolean source, Call call) throws HostException {
-        if (isIntact(volume, call)) {
-            return;
+        if (volume.managedDrbd().isPresent() && !isIntact(volume, call)) {
+            checkBacking(volume, false, call);
+            host.applyKnown(volume, Provisioning.create(MirrorRecord.fresh(file.group, volume), source), call);
         }
-        check(volume, false, call);
-        if (isServed()) {
-            removeLayer(volume, call);
-            file.save(file.need().of(volume));
-            local.learnDevice(volume, call);
-            link.addLayer(volume, call);
-            drbdadm.run(volume, call, "create-md", "--force");
-            drbdadm.run(volume, call, "attach");
-            return;
-        }
-        removeFormer(volume, call);
-        // The record comes first, so that the clean-up after a failure knows what to remove.
-        file.save(MirrorRecord.fresh(file.group, volume));
-        local.learnDevice(volume, call);
-        lifecycle.writeMetadata(volume, source, call);
-    }
-
-    /** Removes the recorded volume's layer. Without a record, any leftover layer is named after {@code volume}. */
-    private void removeLayer(Volume volume, Call call) throws HostException {
-        Volume former = recorded(file).orElse(volume);
-        older.forget(former, call);
-        local.layer(former).remove(call);
-    }
-
-    /** Stops an earlier resource of this name. Its disk is left unchanged. */
-    private void removeFormer(Volume volume, Call call) throws HostException {
-        Optional<Volume> former = recorded(file);
-        stop(volume, call);
-        files.unpublish(volume);
-        tunnel.remove(former.orElse(volume), call);
-        if (former.isPresent() && !id(former.get()).equals(id(volume))) {
-            files.forgetSecret(file.group, former.get());
-        }
-        for (Marker marker : Marker.values()) {
-            file.marker(marker).clear();
-        }
-        errors.forget();
-        DrbdFiles.delete(local.nodeIdFile());
-        file.forget();
-        local.keeping().clear();
-        local.forget();
-    }
-
-    private void stop(Volume volume, Call call) throws HostException {
-        if (files.owns(volume) && drbdadm.status(volume, call).isPresent()) {
-            drbdadm.down(volume, call);
-        }
-        removeLayer(volume, call);
-    }
-
-    /** Removes the resource, its files and its metadata. The file system stays on the device. */
-    private void destroyManaged(Volume volume, Call call) throws HostException {
-        if (isRecorded(volume)) {
-            // Erase metadata only on a disk that is known to belong to this resource: it is attached, or its identity
-            // was recorded before the metadata was written.
-            boolean attached = (files.owns(volume)
-                            && drbdadm.status(volume, call)
-                                    .filter(now -> !now.isDetached())
-                                    .isPresent())
-                    || (local.keeping().isSet() && local.isSame(backing(volume).path(), volume, call));
-            stop(volume, call);
-            if (attached) {
-                eraseMetadata(backing(file.need().volume()), call);
-            }
-            protection.forget();
-            removeFormer(volume, call);
-        }
-        files.forgetSecret(file.group, volume);
-    }
-
-    private void eraseMetadata(Backing backing, Call call) throws HostException {
-        exec.need(
-                call, "wipefs", "--all", "--types", "drbd", "--", backing.path().toString());
-        if (backing.signatures(exec, call).isEmpty()) {
-            // The rest of the metadata would keep a disk that never received a file system from counting as blank.
-            new DiskSamples(backing).eraseFrom(ManagedDrbd.capacity(backing.bytes()), call);
-        }
+        register(volume, source, call);
     }
 
     /** Records the volume, and connects it. */
     public void register(Volume volume, boolean source, Call call) throws HostException {
-
-        boolean ours = file.record().isPresent();
-        if (!ours) {
-            local.forget();
-        }
-        DrbdStatus now = lifecycle.up(volume, call);
+        host.applyKnown(volume, Provisioning.START, call);
+        DrbdStatus now = drbdadm.reported().orElseThrow();
         boolean alone = !source
-                && !ours
+                && file.record().isEmpty()
                 && !now.isConnected()
                 && !now.isDetached()
                 && drbdadm.wroteAlone(volume, call) != Evidence.NO;
-        Optional<String> unfit = DrbdStates.unfit(
-                Drbdadm.resource(volume),
-                now,
-                ours,
-                alone,
-                alone ? drbdadm.hasDiverged(volume, now, call) : Evidence.NO);
-        if (unfit.isPresent()) {
-            throw new HostException(unfit.get());
-        }
-        if (!ours && now.isStandAlone()) {
-            if (now.disk() == Disk.DISKLESS) {
-                // Refuse a detached resource, because connecting would attach the disk without any checks.
-                String resource = Drbdadm.resource(volume);
-                throw new HostException(
-                        "DRBD resource " + resource + " has no disk attached. Run: drbdadm attach " + resource);
-            }
-            if (now.isInconsistent()) {
-                local.requireBlank(volume, call);
-            }
-        }
-        if (!ours && !now.isDetached()) {
-            local.learnDevice(volume, call);
-        }
-        if (!DrbdFacts.hasSpares(volume)) {
-            lifecycle.connect(volume, call);
-        }
-        if (file.record().isEmpty()) {
-            file.save(MirrorRecord.fresh(file.group, volume));
-        }
+        Evidence diverged = alone ? drbdadm.hasDiverged(volume, now, call) : Evidence.NO;
+        host.applyKnown(volume, Provisioning.register(MirrorRecord.fresh(file.group, volume), alone, diverged), call);
     }
 
     public void destroy(Volume volume, Call call) throws HostException {
-        if (file.record().isPresent()
-                && drbdadm.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
-            throw new HostException("volume " + volume.name() + " of group " + file.group
-                    + " is primary on this appliance; release it first (sfo group destroy " + file.group + ")");
-        }
-        if (volume.managedDrbd().isPresent()) {
-            destroyManaged(volume, call);
-        } else {
-            // Delete only our records, because an unmanaged resource belongs to the administrator.
-            file.forget();
-            local.forget();
-        }
-    }
-
-    /** Records a managed volume whose disk already holds its file system. Its first start then writes DRBD's metadata. */
-    void initialize(MirrorRecord record, Call call) throws HostException {
-        local.forget();
-        local.learn(record.volume(), call);
-        local.learnDevice(record.volume(), call);
-        file.marker(Marker.UNINITIALIZED).set();
-        file.save(record);
+        boolean served = file.record().isPresent() && drbdadm.is(volume, DrbdStatus::isPrimary, call);
+        boolean removes = !served && observer.known(volume).isRecorded();
+        boolean ours = removes && files.owns(volume);
+        boolean identified = removes
+                && local.keeping().isSet()
+                && local.isSame(local.managed(volume).path(), volume, call);
+        host.applyKnown(volume, Provisioning.destroy(ours, identified), call);
     }
 
     /** See {@code DrbdMirror.takeOver}. */
     public void takeOver(MirrorRecord record, Call call) throws HostException {
         files.secret(record.group(), record.volume());
         requireCapacity(record.volume());
-        initialize(record, call);
+        host.applyKnown(record.volume(), Provisioning.takeOver(record, false), call);
     }
 
-    /** Creates the file system, unless the device already has one of the volume's type. */
-    public void format(Volume volume, Call call) throws HostException {
-        Path device = drbdadm.device(volume, call);
-        local.requireFormattable(device, volume, call);
-        FileSystems.makeIfNone(exec, device, file.group, volume, file.sibling("format"), call);
+    /** The device that an interrupted {@link #keep} has left, which is already in use and has DRBD's signature. */
+    public Optional<ExistingData> resumed(Path device, Call call) throws HostException {
+        Optional<Volume> interrupted =
+                interrupted().filter(it -> local.backing(it).equals(Optional.of(device)));
+        if (interrupted.isEmpty()) {
+            return Optional.empty();
+        }
+        local.requireSame(interrupted.get(), call);
+        return Optional.of(
+                new ExistingData(DrbdLayer.size(device), interrupted.get().fileSystem(), Optional.empty()));
     }
 
-    static int sectorBytes(Exec exec, Path device, Call call) throws HostException {
-        return Integer.parseInt(
-                exec.need(call, "blockdev", "--getss", device.toString()).strip());
+    private Optional<Volume> interrupted() throws HostException {
+        return file.record().filter(_ -> local.keeping().isSet()).map(MirrorRecord::volume);
+    }
+
+    /**
+     * Takes an existing file system as the primary. DRBD's metadata goes into free space after the file system.
+     *
+     * @param devices inspects a block device that belongs to no DRBD resource
+     */
+    public void keep(Volume volume, Claim claim, ExistingVolumes devices, Call call) throws HostException {
+        abandon(call);
+        Path device = local.backing(volume).orElseThrow();
+        ExistingData found = devices.inspect(file.group, volume.name(), device, claim, call);
+        if (found.fileSystem() != volume.fileSystem()
+                || FileSystemExtent.of(device).orElse(Long.MAX_VALUE) > volume.bytes()) {
+            throw new HostException(device + " has changed since it was inspected; repeat the command");
+        }
+        checkNames(volume, call);
+        MirrorRecord record = MirrorRecord.fresh(file.group, volume).in(Sync.SOLO, RecordStamps.now());
+        host.applyKnown(volume, Provisioning.takeOver(record, true), call);
+    }
+
+    public void abandon(Call call) throws HostException {
+        Optional<Volume> interrupted = interrupted();
+        if (interrupted.isPresent()) {
+            destroy(interrupted.get(), call);
+        }
+    }
+
+    @Override
+    public void check(String group, Volume volume, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            requireCapacity(volume);
+            requireMemory(volume);
+            if (drbdadm.was(DrbdStatus::isVerifying)) {
+                throw new HostException("DRBD cannot grow volume " + volume.name()
+                        + " while it verifies the disks; for the progress, run: drbdadm status "
+                        + Drbdadm.resource(volume));
+            }
+            return;
+        }
+        Path disk = Path.of(drbdadm.query(volume, call, "sh-ll-dev"));
+        boolean internal = drbdadm.query(volume, call, "sh-md-idx").equals("internal");
+        long metadata = internal ? volume.bytes() / (BYTES_PER_BITMAP_BYTE - 1) + FIXED_METADATA : 0;
+        try {
+            new Backing(disk, volume.withBytes(volume.bytes() + metadata)).needLargeEnough();
+        } catch (HostException e) {
+            throw new HostException(
+                    e.getMessage() + (internal ? " with DRBD's metadata" : "") + "; enlarge the device first", e);
+        }
+    }
+
+    @Override
+    public void prepare(String group, Volume volume, long prepared, Call call) throws HostException {
+        if (files.isManaged(volume)) {
+            lock.run(() -> {
+                host.applyKnown(volume, Rule.always(Command.FIT_LAYER), call);
+                host.applyCurrent(volume, Provisioning.zeroNewRange(prepared), call);
+            });
+        }
+    }
+
+    @Override
+    public void resize(String group, Volume volume, Growth.Replica replica, Call call) throws HostException {
+        drbdadm.status(volume, call);
+        var peer = new DrbdHost.Peer("", Optional.empty(), Optional.empty(), replica::confirm);
+        host.apply(observer.known(volume), Provisioning.RESIZE, peer, call);
     }
 }

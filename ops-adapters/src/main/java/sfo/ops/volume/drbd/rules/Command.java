@@ -1,7 +1,7 @@
 package sfo.ops.volume.drbd.rules;
 
 /** An action on the local resource. A command that fails ends the decision. */
-public enum Command {
+public enum Command implements Action {
     /** Attaches the disk, without connecting. */
     START,
     /** Like {@link #START}, but stops the resource again if its disk fails, so that the next attempt needs no pause. */
@@ -44,7 +44,7 @@ public enum Command {
     DISCONNECT,
     /** Redirects a resource that is still trying to connect by a former mirror address. */
     FOLLOW_ADDRESSES,
-    /** Asks the replica's agent whether it expects a resync. */
+    /** Asks the replica's agent whether it expects a resync, or a new size. */
     ASK_REPLICA,
     SEND_NODE_ID,
     /** Takes the other node ID, which needs new metadata. */
@@ -58,5 +58,42 @@ public enum Command {
     /** Makes DRBD 9 copy the blocks that a verification has marked. */
     COPY_DIFFERENCES,
     INVALIDATE_REPLICA,
-    DROP_OLDER_COPY
+    DROP_OLDER_COPY,
+    /** Ends interrupted suspensions, and writes the resource file, which a reboot removes. */
+    RECOVER,
+    /** Locks the disk of a stopped resource, and checks it for writes since the boot. */
+    GUARD_DISK,
+    /** Stamps the disk. If the stamp matches after the boot, the disk needs no verification. */
+    SEAL_DISK,
+    UNSEAL_DISK,
+    /** Forgets that the disk was changed or unprotected. */
+    TRUST_DISK,
+    /** Fails if the disk holds data that the first synchronization would overwrite. */
+    REQUIRE_BLANK,
+    IDENTIFY_DEVICE,
+    IDENTIFY_FILE_SYSTEM,
+
+    /** Like {@link #INVALIDATE}, but declares the disk up to date. */
+    WRITE_SOURCE_METADATA,
+    /** Gives a primary that is served from its replica a disk with new metadata. */
+    ATTACH_NEW_DISK,
+    /** Notes that the creation from existing data is unfinished. */
+    BEGIN_KEEPING,
+    END_KEEPING,
+    /** Creates the file system, unless the device already has one of the volume's type. */
+    FORMAT,
+    FIT_LAYER,
+    /** Brings the resource file up to date, and gives the resource the size of the volume. */
+    RESIZE,
+    /** Stops the resource of this name, if the agent has configured it. */
+    STOP_OWN,
+    REMOVE_LAYER,
+    WIPE,
+    ERASE_METADATA,
+    /** Removes the resource's files and tunnel, the markers, the record and the disk's identity. */
+    FORGET_VOLUME,
+    FORGET_RECORD,
+    FORGET_IDENTITY,
+    FORGET_STAMP,
+    FORGET_SECRET
 }

@@ -24,10 +24,10 @@ public record Demotion(boolean keepsRole, boolean served) implements Rule {
     }
 
     @Override
-    public Decision<Command> decide(DrbdFacts facts) {
-        Decision<Command> decision = Observation.noteDisks(facts);
+    public Decision<Action> decide(DrbdFacts facts) {
+        Decision<Action> decision = Observation.noteDisks(facts);
         if (isHeld(facts)) {
-            decision = Thaw.after(decision.run(Command.REQUIRE_UNUSED), facts);
+            decision = thaw(decision.run(Command.REQUIRE_UNUSED), facts);
         }
         decision = decision.runIf(facts.is(DrbdStatus::isPrimary), Command.DEMOTE);
         if (keepsRole) {
@@ -68,5 +68,13 @@ public record Demotion(boolean keepsRole, boolean served) implements Rule {
             // could discard writes, and recording SOLO would report a split brain after every loss of a disk.
             case UNKNOWN -> next;
         };
+    }
+
+    /** Ends the freeze or stall of a primary that no client can reach any more, so that its volume can be released. */
+    static Decision<Action> thaw(Decision<Action> earlier, DrbdFacts facts) {
+        // DRBD counts the thaw as a write, but no client learns of it.
+        boolean unknownToClients =
+                facts.is(DrbdStatus::frozen) && facts.record().sync() == Sync.REPLICATING;
+        return (unknownToClients ? earlier.set(Marker.DISCARDABLE) : earlier).run(Command.HANG_UP, Command.RESUME_IO);
     }
 }

@@ -1,6 +1,5 @@
 package sfo.ops.volume.drbd.rules;
 
-import java.util.function.Predicate;
 import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
 import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.Marker;
@@ -14,22 +13,16 @@ import sfo.protocol.model.MirrorState.Sync;
  */
 public record DiskRetry() implements Rule {
     @Override
-    public Decision<Command> decide(DrbdFacts facts) {
-        return Observation.noteDisks(facts)
-                .runIf(
-                        facts.isManaged()
-                                && isReplica(facts.record(), facts::has)
-                                && facts.is(now -> now.isDetached() && !now.isPrimary())
-                                && facts.has(Condition.RETRY_DUE),
-                        Command.REATTACH);
+    public Decision<Action> decide(DrbdFacts facts) {
+        boolean due = facts.isManaged() && isFailedReplica(facts) && facts.has(Condition.RETRY_DUE);
+        return Observation.noteDisks(facts).runIf(due, Command.REATTACH);
     }
 
     /** A failover that rolls back leaves the replica idle, without the markers of a primary whose disk has failed. */
-    public static boolean isReplica(MirrorRecord record, Predicate<Marker> isSet) {
-        return record.role() == Role.SECONDARY
-                || (record.role() == Role.IDLE
-                        && record.sync() != Sync.SOLO
-                        && !isSet.test(Marker.DETACHED)
-                        && !isSet.test(Marker.DISCARDABLE));
+    public static boolean isFailedReplica(DrbdFacts facts) {
+        MirrorRecord record = facts.record();
+        boolean wasPrimary = record.sync() == Sync.SOLO || facts.has(Marker.DETACHED) || facts.has(Marker.DISCARDABLE);
+        return facts.is(now -> now.isDetached() && !now.isPrimary())
+                && (record.role() == Role.SECONDARY || (record.role() == Role.IDLE && !wasPrimary));
     }
 }

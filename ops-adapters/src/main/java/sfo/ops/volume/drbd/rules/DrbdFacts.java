@@ -4,10 +4,12 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.engine.VolumeFacts;
 import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.Marker;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
@@ -28,7 +30,7 @@ public record DrbdFacts(
         Evidence wroteAlone,
         Set<Condition> conditions,
         Stamp stamp)
-        implements VolumeFacts<DrbdFacts, Command> {
+        implements VolumeFacts<DrbdFacts, Action> {
 
     /** What the running agent remembers or has timed. */
     public enum Condition {
@@ -74,6 +76,21 @@ public record DrbdFacts(
 
     boolean isManaged() {
         return volume.managedDrbd().isPresent();
+    }
+
+    /** Whether both volumes are managed, and have the same resource. */
+    public static boolean isSameResource(Volume first, Volume second) {
+        Optional<String> id = first.managedDrbd().map(ManagedDrbd::id);
+        return id.isPresent() && id.equals(second.managedDrbd().map(ManagedDrbd::id));
+    }
+
+    /** Whether the record is that of this managed resource, and not of an earlier one with its name. */
+    public boolean isRecorded() {
+        return !has(Condition.UNRECORDED) && isSameResource(record.volume(), volume);
+    }
+
+    Decision<Action> refuse(String why) {
+        return keep().refuse(why);
     }
 
     public static boolean hasSpares(Volume volume) {

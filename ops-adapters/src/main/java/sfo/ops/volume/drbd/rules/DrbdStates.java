@@ -82,45 +82,13 @@ public final class DrbdStates {
                         + " resource-options " + resource + " --quorum=off");
     }
 
-    /**
-     * Why a resource cannot become a volume in its current state, with the remedy.
-     *
-     * @param ours whether it is already a volume
-     * @param alone whether the local disk has writes that the peer lacks and cannot currently receive
-     * @param diverged whether DRBD has detected a split brain
-     */
-    public static Optional<String> unfit(
-            String resource, DrbdStatus now, boolean ours, boolean alone, Evidence diverged) {
-        String why = "";
-        if (now.isPrimary() && !ours) {
-            why = " is already primary on this appliance; unmount it, then run: drbdadm secondary " + resource;
-        } else if (now.isInconsistent() && now.peerDisk() == Disk.INCONSISTENT) {
-            why =
-                    " is Inconsistent on both appliances; on the appliance with the correct data, run: drbdadm primary --force "
-                            + resource + ", then drbdadm secondary " + resource;
-        } else if (alone && diverged == Evidence.YES) {
-            why = " is disconnected: " + splitBrain(resource);
-        } else if (alone) {
-            why = " is disconnected and has local writes that the peer does not have"
-                    + (diverged == Evidence.UNKNOWN
-                            ? ", and the kernel log cannot tell whether the replicas have diverged"
-                            : "")
-                    + "; run on both appliances: drbdadm adjust " + resource;
-        }
-        return why.isEmpty() ? Optional.empty() : Optional.of("DRBD resource " + resource + why);
-    }
-
     private static State primary(DrbdFacts facts, DrbdStatus now, String resource, Evidence diverged) {
         MirrorRecord record = facts.record();
         if (record.role() != Role.PRIMARY) {
-            return new State(
-                    Role.PRIMARY,
-                    Sync.FAILED,
-                    0,
-                    "DRBD resource " + resource
-                            + " was promoted outside the agent; to demote it, run: drbdadm secondary " + resource);
+            String why = " was promoted outside the agent; to demote it, run: drbdadm secondary " + resource;
+            return new State(Role.PRIMARY, Sync.FAILED, 0, "DRBD resource " + resource + why);
         }
-        if (now.disk() != Disk.UP_TO_DATE) {
+        if (now.disk() != Disk.UpToDate) {
             boolean served = now.peerHasEveryWrite() && facts.has(Marker.DETACHED);
             return new State(Role.PRIMARY, served ? Sync.REPLICATING : Sync.FAILED, 0, disk(record, now));
         }
@@ -131,11 +99,8 @@ public final class DrbdStates {
             return new State(Role.PRIMARY, Sync.SOLO, now.outOfSync(), "the replica's disk has failed");
         }
         if (now.isEqual()) {
-            return new State(
-                    Role.PRIMARY,
-                    Sync.REPLICATING,
-                    now.isVerifying() ? 0 : now.outOfSync(),
-                    "mirrored by DRBD resource " + resource);
+            long behind = now.isVerifying() ? 0 : now.outOfSync();
+            return new State(Role.PRIMARY, Sync.REPLICATING, behind, "mirrored by DRBD resource " + resource);
         }
         if (now.isConnected()) {
             return new State(Role.PRIMARY, Sync.SYNCING, now.outOfSync(), "DRBD: " + now.replication(), now.resync());
@@ -157,19 +122,17 @@ public final class DrbdStates {
         if (isStandalone(facts) && !now.isConnected()) {
             return new State(Role.IDLE, Sync.SOLO, 0, "DRBD: " + now.connection());
         }
-        if (now.disk() == Disk.OUTDATED) {
+        if (now.disk() == Disk.Outdated) {
             return new State(
                     Role.SECONDARY, Sync.OUTDATED, 0, "DRBD: Outdated, the primary continued without this replica");
         }
         if (now.hasEveryWrite()) {
             // A replica that was not following cannot tell whether its resync ended before the primary's disk failed.
+            Sync unconfirmed = record.sync() == Sync.LOST ? Sync.LOST : Sync.OUTDATED;
+            String why = "the primary's disk has failed, and the primary has not confirmed this replica";
             return !now.isPeerDetached() || DrbdFacts.isFollowing(record)
                     ? new State(Role.SECONDARY, Sync.REPLICATING, 0, "")
-                    : new State(
-                            Role.SECONDARY,
-                            record.sync() == Sync.LOST ? Sync.LOST : Sync.OUTDATED,
-                            0,
-                            "the primary's disk has failed, and the primary has not confirmed this replica");
+                    : new State(Role.SECONDARY, unconfirmed, 0, why);
         }
         if (now.isEqual()) {
             return new State(record.role(), Sync.CLEAN, 0, "");
@@ -215,7 +178,7 @@ public final class DrbdStates {
         };
     }
 
-    private static String splitBrain(String resource) {
+    static String splitBrain(String resource) {
         return "the replicas have diverged (split brain); to discard the writes of a secondary, run there: drbdadm disconnect "
                 + resource + " (unless it is StandAlone), then drbdadm connect --discard-my-data " + resource
                 + ", then on the other appliance: drbdadm adjust " + resource;

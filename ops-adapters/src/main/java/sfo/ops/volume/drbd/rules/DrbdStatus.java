@@ -4,7 +4,7 @@ import java.util.Optional;
 import sfo.protocol.model.ResyncProgress;
 
 /**
- * The kernel's status of a single-volume DRBD resource and its replica. The states print as DRBD spells them.
+ * The kernel's status of a single-volume DRBD resource and its replica. The states are named as DRBD spells them.
  *
  * @param outOfSync the number of bytes known to be out of sync
  * @param bytes the size of the device
@@ -26,125 +26,92 @@ public record DrbdStatus(
         boolean stalled,
         String minor) {
 
-    /** {@code CHANGING} stands for the short states between the others. */
+    /** {@code Unconnected} stands for the short states between the others. */
     public enum Connection {
-        STAND_ALONE("StandAlone"),
-        CONNECTING("Connecting"),
-        CONNECTED("Connected"),
-        CHANGING("Unconnected");
-
-        private final String label;
-
-        Connection(String label) {
-            this.label = label;
-        }
-
-        @Override
-        public String toString() {
-            return label;
-        }
+        StandAlone,
+        Connecting,
+        Connected,
+        Unconnected
     }
 
-    /** {@code FAILED} lasts while the failure handler runs, and is followed by {@code DISKLESS}. */
+    /** {@code Failed} lasts while the failure handler runs, and is followed by {@code Diskless}. */
     public enum Disk {
-        DISKLESS("Diskless"),
-        ATTACHING("Attaching"),
-        DETACHING("Detaching"),
-        FAILED("Failed"),
-        NEGOTIATING("Negotiating"),
-        INCONSISTENT("Inconsistent"),
-        OUTDATED("Outdated"),
-        CONSISTENT("Consistent"),
-        UP_TO_DATE("UpToDate"),
-        UNKNOWN("DUnknown");
-
-        private final String label;
-
-        Disk(String label) {
-            this.label = label;
-        }
-
-        @Override
-        public String toString() {
-            return label;
-        }
+        Diskless,
+        Attaching,
+        Detaching,
+        Failed,
+        Negotiating,
+        Inconsistent,
+        Outdated,
+        Consistent,
+        UpToDate,
+        DUnknown
     }
 
-    /** {@code UNKNOWN} stands for any state that is not listed. */
+    /** {@code Unknown} stands for any state that is not listed. */
     public enum Replication {
-        OFF("Off"),
-        ESTABLISHED("Established"),
-        STARTING_SOURCE("StartingSyncS"),
-        STARTING_TARGET("StartingSyncT"),
-        BITMAP_SOURCE("WFBitMapS"),
-        BITMAP_TARGET("WFBitMapT"),
-        AWAITING_UUID("WFSyncUUID"),
-        SYNC_SOURCE("SyncSource"),
-        SYNC_TARGET("SyncTarget"),
-        PAUSED_SOURCE("PausedSyncS"),
-        PAUSED_TARGET("PausedSyncT"),
-        VERIFY_SOURCE("VerifyS"),
-        VERIFY_TARGET("VerifyT"),
-        AHEAD("Ahead"),
-        BEHIND("Behind"),
-        UNKNOWN("Unknown");
-
-        private final String label;
-
-        Replication(String label) {
-            this.label = label;
-        }
-
-        @Override
-        public String toString() {
-            return label;
-        }
+        Off,
+        Established,
+        StartingSyncS,
+        StartingSyncT,
+        WFBitMapS,
+        WFBitMapT,
+        WFSyncUUID,
+        SyncSource,
+        SyncTarget,
+        PausedSyncS,
+        PausedSyncT,
+        VerifyS,
+        VerifyT,
+        Ahead,
+        Behind,
+        Unknown
     }
 
     public boolean isConnected() {
-        return connection == Connection.CONNECTED;
+        return connection == Connection.Connected;
     }
 
     public boolean isStandAlone() {
-        return connection == Connection.STAND_ALONE;
+        return connection == Connection.StandAlone;
     }
 
     public boolean isInconsistent() {
-        return disk == Disk.INCONSISTENT;
+        return disk == Disk.Inconsistent;
     }
 
     /**
      * The progress of an outgoing resync, running or paused. It is measured as the part of the device that is in sync.
      */
     Optional<ResyncProgress> resync() {
-        return replication == Replication.SYNC_SOURCE || replication == Replication.PAUSED_SOURCE
+        return replication == Replication.SyncSource || replication == Replication.PausedSyncS
                 ? Optional.of(ResyncProgress.copying(Math.max(0, bytes - outOfSync), bytes))
                 : Optional.empty();
     }
 
     /** Whether the local disk has failed, or is missing. */
     public boolean isDetached() {
-        return disk == Disk.DISKLESS || disk == Disk.FAILED || disk == Disk.DETACHING;
+        return disk == Disk.Diskless || disk == Disk.Failed || disk == Disk.Detaching;
     }
 
     public boolean isPeerDetached() {
-        return peerDisk == Disk.DISKLESS || peerDisk == Disk.FAILED;
+        return peerDisk == Disk.Diskless || peerDisk == Disk.Failed;
     }
 
     public boolean isConsistent() {
-        return disk == Disk.UP_TO_DATE || disk == Disk.CONSISTENT || disk == Disk.OUTDATED;
+        return disk == Disk.UpToDate || disk == Disk.Consistent || disk == Disk.Outdated;
     }
 
     public boolean isVerifying() {
-        return replication == Replication.VERIFY_SOURCE || replication == Replication.VERIFY_TARGET;
+        return replication == Replication.VerifyS || replication == Replication.VerifyT;
     }
 
     /** Whether both sides have every write. */
     public boolean isEqual() {
         return isConnected()
-                && (replication == Replication.ESTABLISHED || isVerifying())
-                && disk == Disk.UP_TO_DATE
-                && peerDisk == Disk.UP_TO_DATE;
+                && (replication == Replication.Established || isVerifying())
+                && disk == Disk.UpToDate
+                && peerDisk == Disk.UpToDate;
     }
 
     /**
@@ -152,7 +119,7 @@ public record DrbdStatus(
      * says so of a stale peer, if the local disk fails just as a resync starts.
      */
     public boolean peerHasEveryWrite() {
-        return isEqual() || (isConnected() && peerDisk == Disk.UP_TO_DATE && !isConsistent());
+        return isEqual() || (isConnected() && peerDisk == Disk.UpToDate && !isConsistent());
     }
 
     /** The replica's view of {@link #peerHasEveryWrite}. */
@@ -160,7 +127,7 @@ public record DrbdStatus(
         return isPeerPrimary
                 && (isEqual()
                         || (isConnected()
-                                && disk == Disk.UP_TO_DATE
-                                && (isPeerDetached() || peerDisk == Disk.INCONSISTENT)));
+                                && disk == Disk.UpToDate
+                                && (isPeerDetached() || peerDisk == Disk.Inconsistent)));
     }
 }

@@ -16,11 +16,11 @@ public record Gating(boolean requested) implements Rule {
     public static final Rule OPEN = facts -> open(facts.keep());
 
     @Override
-    public Decision<Command> decide(DrbdFacts facts) {
+    public Decision<Action> decide(DrbdFacts facts) {
         return after(facts.keep(), facts);
     }
 
-    Decision<Command> after(Decision<Command> decision, DrbdFacts facts) {
+    Decision<Action> after(Decision<Action> decision, DrbdFacts facts) {
         if (facts.status().isEmpty() || !facts.isManaged()) {
             return decision;
         }
@@ -38,15 +38,15 @@ public record Gating(boolean requested) implements Rule {
     private static boolean mayResyncUnasked(DrbdStatus now) {
         return now.isVerifying()
                 || now.isPeerDetached()
-                || (now.connection() == Connection.CONNECTING && !now.frozen());
+                || (now.connection() == Connection.Connecting && !now.frozen());
     }
 
-    private static Decision<Command> open(Decision<Command> decision) {
+    private static Decision<Action> open(Decision<Action> decision) {
         return decision.run(Command.RESUME_SYNC).clear(Marker.UNSCREENED);
     }
 
     /** Whether a resync waits for the check. */
     public static boolean holds(DrbdStatus now, boolean marked) {
-        return marked && now.isPrimary() && now.replication() == DrbdStatus.Replication.PAUSED_SOURCE;
+        return marked && now.isPrimary() && now.replication() == DrbdStatus.Replication.PausedSyncS;
     }
 }

@@ -1,10 +1,12 @@
 package sfo.ops.volume.drbd.rules;
 
 import java.util.Optional;
+import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
 import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 
 /**
@@ -15,18 +17,17 @@ import sfo.protocol.model.Target;
  */
 public record Linking(Claim claim, Target target, boolean equal, boolean sameNodeId) implements Rule {
     @Override
-    public Decision<Command> decide(DrbdFacts facts) {
+    public Decision<Action> decide(DrbdFacts facts) {
         String volume = "volume " + facts.volume().name();
         if (!facts.is(DrbdStatus::isPrimary)) {
-            return facts.keep()
-                    .refuse(volume + " is not primary on this appliance, so it cannot be mirrored from here");
+            return facts.refuse(volume + " is not primary on this appliance, so it cannot be mirrored from here");
         }
         if (Observation.mustStayDisconnected(facts)) {
-            return facts.keep().refuse("the disk of " + volume + " has failed, and its replica is outdated");
+            return facts.refuse("the disk of " + volume + " has failed, and its replica is outdated");
         }
         boolean connected = facts.is(DrbdStatus::isConnected);
         MirrorRecord record = facts.record();
-        Decision<Command> decision = facts.keep().runIf(!connected && !equal, Command.ASK_REPLICA);
+        Decision<Action> decision = facts.keep().runIf(!connected && !equal, Command.ASK_REPLICA);
         String session = target.export().substring(target.export().lastIndexOf('/') + 1);
         if (facts.isManaged()) {
             if (facts.is(DrbdStatus::frozen)) {
@@ -52,16 +53,26 @@ public record Linking(Claim claim, Target target, boolean equal, boolean sameNod
      * The replica's part. It has nothing to store, because DRBD itself records that it is inconsistent. It can have its
      * primary's node ID as a spare or a replacement.
      */
-    public Decision<Command> accept(DrbdFacts facts) {
+    public Decision<Action> accept(DrbdFacts facts) {
         MirrorRecord record = facts.record();
         if (record.role() != Role.SECONDARY || !record.claim().equals(claim)) {
-            return facts.keep()
-                    .refuse("volume " + facts.volume().name() + " is " + record.role() + " under claim "
-                            + record.claim().tag() + "; a copy under claim " + claim.tag() + " is refused");
+            return facts.refuse("volume " + facts.volume().name() + " is " + record.role() + " under claim "
+                    + record.claim().tag() + "; a copy under claim " + claim.tag() + " is refused");
         }
         boolean connected = facts.is(DrbdStatus::isConnected);
         return facts.keep()
                 .runIf(sameNodeId && !connected && !facts.is(DrbdStatus::isPrimary), Command.YIELD_NODE_ID)
                 .runIf(!connected && target.tunnelKey().isPresent(), Command.ACCEPT_TUNNEL_KEY);
+    }
+
+    /** Records a connected replica as up to date, because its primary says so. */
+    public static Rule confirm(Claim claim, String link) {
+        return facts -> {
+            MirrorRecord linked = facts.record().under(claim).linked(link, "", Optional.empty());
+            Stamp stamp = facts.stamp();
+            return facts.is(now -> now.isEqual() || now.hasEveryWrite()) && linked.role() != Role.PRIMARY
+                    ? facts.keep().store(linked.was(Role.SECONDARY, Sync.REPLICATING, stamp.now(), stamp.boot()))
+                    : facts.keep();
+        };
     }
 }

@@ -16,8 +16,8 @@ public record Observation() implements Rule {
     }
 
     @Override
-    public Decision<Command> decide(DrbdFacts facts) {
-        Decision<Command> noted = noteDisks(facts);
+    public Decision<Action> decide(DrbdFacts facts) {
+        Decision<Action> noted = noteDisks(facts);
         DrbdFacts known = noted.applyTo(facts);
         if (facts.is(now -> !now.isStandAlone()) && (mustStayDisconnected(known) || mustStopListening(known))) {
             return noted.run(Command.HANG_UP).repeat();
@@ -26,8 +26,8 @@ public record Observation() implements Rule {
     }
 
     /** Records what a failed disk cannot record itself. After a reboot, such a disk would look current. */
-    static Decision<Command> noteDisks(DrbdFacts facts) {
-        Decision<Command> decision = facts.keep();
+    static Decision<Action> noteDisks(DrbdFacts facts) {
+        Decision<Action> decision = facts.keep();
         MirrorRecord record = facts.record();
         if (facts.status().isEmpty()) {
             return decision;
@@ -39,7 +39,7 @@ public record Observation() implements Rule {
         }
         if (isServedFromReplica(facts)) {
             // A connection that outlives the failure handler has carried the writes that a frozen primary held.
-            return now.disk() == Disk.DISKLESS
+            return now.disk() == Disk.Diskless
                     ? decision.set(Marker.DETACHED).clear(Marker.FAILED_ALONE)
                     : decision.set(Marker.DETACHED);
         }

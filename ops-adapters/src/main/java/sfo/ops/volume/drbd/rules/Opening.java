@@ -23,18 +23,18 @@ public record Opening(Claim claim) implements Rule {
     }
 
     @Override
-    public Decision<Command> decide(DrbdFacts facts) {
+    public Decision<Action> decide(DrbdFacts facts) {
         if (facts.needsStart()) {
             return facts.keep().run(Command.START).repeat();
         }
         DrbdStatus now = facts.status().orElseThrow();
         if (now.isPrimary()) {
-            return facts.keep().refuse(isPrimary(facts));
+            return facts.refuse(isPrimary(facts));
         }
-        Decision<Command> decision = Observation.noteDisks(facts);
+        Decision<Action> decision = Observation.noteDisks(facts);
         if (now.isDetached() && facts.isManaged() && facts.has(Condition.RETRY_DUE)) {
             // A copy without its disk reports FAILED, so the agent has not asked for consent.
-            Decision<Command> reattached = decision.run(Command.REATTACH);
+            Decision<Action> reattached = decision.run(Command.REATTACH);
             return facts.record().sync() == Sync.SOLO ? reattached.refuse(hasOwnWrites(facts)) : reattached.repeat();
         }
         if (now.isDetached() && (facts.isManaged() || !now.isConnected())) {
@@ -48,7 +48,7 @@ public record Opening(Claim claim) implements Rule {
         return beforeResync(decision.runIf(!now.isInconsistent(), Command.REQUIRE_OWN_DISK), decision.applyTo(facts));
     }
 
-    private Decision<Command> beforeResync(Decision<Command> decision, DrbdFacts facts) {
+    private Decision<Action> beforeResync(Decision<Action> decision, DrbdFacts facts) {
         String name = facts.volume().name();
         if (facts.wroteAlone() == Evidence.UNKNOWN) {
             return decision.refuse("cannot read the DRBD metadata of volume " + name);
@@ -68,7 +68,7 @@ public record Opening(Claim claim) implements Rule {
                 || (alone && (refused || !facts.has(Marker.DISCARDABLE)))
                 // The requesting primary might have no history in common with a spare.
                 || (refused && DrbdFacts.hasSpares(facts.volume()));
-        Decision<Command> opened = decision.run(Command.PAIR)
+        Decision<Action> opened = decision.run(Command.PAIR)
                 .runIf(consented, Command.SAVE_SPLIT_BRAIN_COPY)
                 .runIf(!consented && facts.isManaged() && record.sync() != Sync.NEW, Command.KEEP_OLDER_COPY)
                 .runIf(full, Command.INVALIDATE)
@@ -96,23 +96,34 @@ public record Opening(Claim claim) implements Rule {
         boolean same = record.role() == Role.SECONDARY
                 && record.claim().equals(claim)
                 && !record.session().isEmpty();
+        Sync sync = record.role() == Role.PRIMARY ? Sync.LOST : record.sync();
         return record.of(facts.volume())
                 .under(claim)
                 .after(Optional.empty())
                 .linked(same ? record.session() : facts.stamp().session(), "", Optional.empty())
-                .was(
-                        Role.SECONDARY,
-                        record.role() == Role.PRIMARY ? Sync.LOST : record.sync(),
-                        record.since(),
-                        facts.stamp().boot());
+                .was(Role.SECONDARY, sync, record.since(), facts.stamp().boot());
     }
 
     private static String hasOwnWrites(DrbdFacts facts) {
         return "the replica of volume " + facts.volume().name() + " has writes that the primary lacks";
     }
 
-    static String isPrimary(DrbdFacts facts) {
+    private static String isPrimary(DrbdFacts facts) {
         return "volume " + facts.volume().name() + " is primary on this appliance under claim "
                 + facts.record().claim().tag() + " and cannot accept writes from another primary; release it first";
+    }
+
+    /** See {@code ReplicaRole.distrustReplica}. */
+    public record Distrust(boolean ahead) implements Rule {
+        @Override
+        public Decision<Action> decide(DrbdFacts facts) {
+            Decision<Action> decision = facts.keep();
+            if (facts.is(DrbdStatus::isPrimary)) {
+                return decision.refuse(isPrimary(facts));
+            }
+            return decision.set(Marker.DISTRUSTED)
+                    .store(ahead ? facts.standalone() : facts.record())
+                    .runIf(facts.status().isPresent(), Command.HANG_UP);
+        }
     }
 }

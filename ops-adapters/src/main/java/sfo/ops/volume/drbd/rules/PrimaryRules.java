@@ -3,18 +3,20 @@ package sfo.ops.volume.drbd.rules;
 import java.util.Optional;
 import sfo.ops.volume.engine.Decision;
 import sfo.ops.volume.state.Marker;
+import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 
-/** The requests to a primary that need little thought. */
+/** The smaller requests to a primary. */
 public final class PrimaryRules {
-    public static final Rule SERVED = facts -> facts.keep().store(facts.record().served());
+    public static final Rule SERVED =
+            facts -> facts.keep().store(facts.record().served()).run(Command.END_KEEPING);
 
     public static final Rule VERIFY = facts -> facts.keep().runIf(!facts.is(DrbdStatus::isVerifying), Command.VERIFY);
 
     /** Forces a full resync. That of a managed resource waits at the gate. */
     public static final Rule DISTRUST = facts -> {
-        Decision<Command> gated = new Gating(true).decide(facts);
+        Decision<Action> gated = new Gating(true).decide(facts);
         return (facts.isManaged() ? gated.set(Marker.DISTRUSTED) : gated).run(Command.INVALIDATE_REPLICA);
     };
 
@@ -39,9 +41,8 @@ public final class PrimaryRules {
     /** @param holds whether the write hold is enabled, so that the writes wait for the replica vote */
     public static Rule disconnect(boolean holds) {
         return facts -> facts.is(now -> now.isPrimary() && !now.isConsistent())
-                ? facts.keep()
-                        .refuse("volume " + facts.volume().name()
-                                + " is served from its replica, because the local disk has failed")
+                ? facts.refuse("volume " + facts.volume().name()
+                        + " is served from its replica, because the local disk has failed")
                 : facts.keep().runIf(facts.is(DrbdStatus::isPrimary), holds ? Command.HANG_UP : Command.DISCONNECT);
     }
 
@@ -57,7 +58,7 @@ public final class PrimaryRules {
      * again. The record keeps its role. A complete replica stays connected, because the standby trusts it only if the link
      * ends together with this appliance (ADR 0006). Otherwise the resource is stopped, which stores its bitmap.
      */
-    public static Decision<Command> shutDown(DrbdFacts facts) {
+    public static Decision<Action> shutDown(DrbdFacts facts) {
         return new Demotion(true, true).decide(facts).runIf(!facts.is(DrbdStatus::peerHasEveryWrite), Command.STOP);
     }
 
@@ -68,8 +69,32 @@ public final class PrimaryRules {
                 return facts.keep().set(Marker.DETACHED).run(Command.DETACH);
             }
             return facts.is(now -> now.isPrimary() && (now.stalled() || (!now.isConsistent() && !now.isConnected())))
-                    ? new Thaw().decide(facts)
+                    ? Demotion.thaw(facts.keep(), facts)
                     : facts.keep();
+        };
+    }
+
+    /**
+     * Lets the held writes of this link complete (ADR 0011). The agents connect the resource again, under a new link.
+     *
+     * @param discardable whether no client can learn of these writes
+     */
+    public static Rule releaseWrites(String link, boolean discardable) {
+        return facts -> {
+            Decision<Action> decision = facts.keep();
+            MirrorRecord record = facts.record();
+            if (!facts.is(DrbdStatus::frozen) || !record.session().equals(link)) {
+                return decision;
+            }
+            if (discardable && record.sync() == Sync.REPLICATING) {
+                decision = decision.set(Marker.DISCARDABLE);
+            } else if (!facts.has(Marker.DISCARDABLE)) {
+                record = facts.entering(record.role(), Sync.SOLO);
+            }
+            return decision.store(record)
+                    .run(Command.HANG_UP, Command.RESUME_IO)
+                    .store(record.linked("", "", Optional.empty()))
+                    .run(Command.DISABLE_HOLD);
         };
     }
 }

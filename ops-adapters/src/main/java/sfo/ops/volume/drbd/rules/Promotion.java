@@ -20,8 +20,8 @@ import sfo.protocol.model.Reason;
  */
 public record Promotion(Claim claim, boolean lossAccepted) implements Rule {
     @Override
-    public Decision<Command> decide(DrbdFacts facts) {
-        Decision<Command> decision = facts.keep();
+    public Decision<Action> decide(DrbdFacts facts) {
+        Decision<Action> decision = facts.keep();
         if (facts.needsStart()) {
             return decision.run(facts.isManaged() ? Command.START_OR_STOP : Command.START)
                     .repeat();
@@ -57,7 +57,7 @@ public record Promotion(Claim claim, boolean lossAccepted) implements Rule {
                 ? decision.runIf(facts.isManaged(), Command.ENABLE_HOLD).run(Command.PROMOTE)
                 : decision.clear(Marker.DETACHED)
                         .runIf(facts.isManaged(), Command.DISABLE_HOLD)
-                        .run(Command.HANG_UP, now.disk() == Disk.OUTDATED ? Command.PROMOTE_OUTDATED : Command.PROMOTE);
+                        .run(Command.HANG_UP, now.disk() == Disk.Outdated ? Command.PROMOTE_OUTDATED : Command.PROMOTE);
     }
 
     private MirrorRecord promoted(DrbdFacts facts, boolean connected) {

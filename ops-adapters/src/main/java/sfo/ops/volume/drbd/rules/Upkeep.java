@@ -23,10 +23,10 @@ public record Upkeep(
         boolean verificationDue)
         implements Rule {
     @Override
-    public Decision<Command> decide(DrbdFacts facts) {
+    public Decision<Action> decide(DrbdFacts facts) {
         DrbdStatus now = facts.status().orElseThrow();
         MirrorRecord record = facts.record();
-        Decision<Command> decision =
+        Decision<Action> decision =
                 facts.keep().runIf(algorithmLeft && !now.isStandAlone(), Command.UNSET_VERIFY_ALGORITHM);
         if (frozenLink.equals(Optional.of(record.session())) && !now.frozen() && now.isConnected()) {
             // DRBD reconnected by itself. Rename the link, so that a pending release does not apply to it.
@@ -35,12 +35,11 @@ public record Upkeep(
         // A working connection is left alone. So is a detached disk, which drbdadm adjust would attach without any
         // checks.
         boolean redirects = addressesChanged
-                && now.connection() == Connection.CONNECTING
+                && now.connection() == Connection.Connecting
                 && !now.isDetached()
                 && !facts.has(Condition.UNINVITED);
-        return decision.runIf(
-                        lacksHold && now.isPrimary() && now.isEqual() && record.role() == Role.PRIMARY,
-                        Command.ENABLE_HOLD)
+        boolean arms = lacksHold && now.isPrimary() && now.isEqual() && record.role() == Role.PRIMARY;
+        return decision.runIf(arms, Command.ENABLE_HOLD)
                 .runIf(redirects, Command.FOLLOW_ADDRESSES)
                 .runIf(verificationDue, Command.VERIFY_AFTER_DOWNTIME);
     }

@@ -34,7 +34,7 @@ class DrbdBitmapTest extends Sandbox {
     }
 
     private BitSet unexplained(boolean blank) throws Exception {
-        return Marks.NONE.unexplained(DrbdBitmap.read(disk, blank, false));
+        return Marks.NONE.unexplained(DrbdSuperblock.readBitmap(disk, blank, false));
     }
 
     @ParameterizedTest
@@ -62,6 +62,6 @@ class DrbdBitmapTest extends Sandbox {
     @Test
     void refusesADiskWithoutMetadata() {
         sh("truncate -s 64M disk");
-        assertThatThrownBy(() -> DrbdBitmap.read(disk, false, false)).hasMessageContaining("DRBD's metadata");
+        assertThatThrownBy(() -> DrbdSuperblock.readBitmap(disk, false, false)).hasMessageContaining("DRBD's metadata");
     }
 }

@@ -17,6 +17,6 @@ class DrbdKernelLogTest {
     })
     void onlyTheLastAttemptOfThisResourceCounts(String subject, String laterLine, boolean expected) {
         String log = subject + ": Split-Brain detected but unresolved, dropping connection!\n" + laterLine;
-        assertThat(DrbdKernelLog.showsSplitBrain(log, "r1", "1")).isEqualTo(expected);
+        assertThat(DrbdEvents.showsSplitBrain(log, "r1", "1")).isEqualTo(expected);
     }
 }
