@@ -136,9 +136,8 @@ public final class RecordFile {
         return file.resolveSibling("");
     }
 
-    /** The volume's full name, GROUP/VOLUME. */
     @Override
     public String toString() {
-        return group + "/" + volume;
+        return name();
     }
 }
