@@ -4,6 +4,7 @@
 import { resource } from './api.js';
 import { h, redraw } from './dom.js';
 import { fieldView } from './fields.js';
+import { utc, words } from './format.js';
 import { pagedList, table } from './list.js';
 import { hasToken, post, tokenField } from './session.js';
 import { actionsColumn, fileButtons } from './storage.js';
@@ -11,6 +12,7 @@ import { empty, loaded, muted } from './widgets.js';
 
 /** @typedef {{ protocol: string, address: string, user: string, resources: string[] }} Client */
 /** @typedef {{ path: string, user: string, address: string, writes: boolean, locked: boolean }} OpenFile */
+/** @typedef {{ time: string, user: string, address: string, action: string, path: string, detail: string }} AuditEvent */
 
 const INTERVAL = 5000;
 const chosen = { group: '', show: 'clients' };
@@ -54,18 +56,48 @@ function fileList(rows, group, cluster) {
   });
 }
 
-/** @type {{ group: string, askedAt: number, busy: boolean, rows?: OpenFile[], error?: string }} */
-let listing = { group: '', askedAt: 0, busy: false };
+/**
+ * @param {AuditEvent[]} rows
+ * @param {string} group
+ */
+function auditList(rows, group) {
+  /** @type {Record<string, (event: AuditEvent) => unknown>} */
+  const columns = {
+    Time: event => utc(event.time),
+    User: event => event.user,
+    Address: event => event.address,
+    Action: event => words(event.action),
+    Detail: event => h('code', {}, [event.path, event.detail].filter(Boolean).join(' → ')),
+  };
+  return [pagedList({
+    noun: 'events',
+    rows: [...rows].reverse(),
+    text: (/** @type {AuditEvent} */ event) => Object.values(event).join(' '),
+    none: empty('Nothing is recorded. Changes are recorded only in shares with an audit.'),
+    render: table(columns, (/** @type {AuditEvent} */ event) => JSON.stringify(event)),
+  }), rows.length > 0 && muted('This page has at most 1,000 events. To search all of them, run: ', h('code', {}, `sfo audit ${group} --path PATH`))];
+}
+
+/** Each listing's action, its interval and its view. Reading the audit log can take seconds. */
+const LISTINGS = {
+  'open-files': { action: 'clients', interval: INTERVAL, view: fileList },
+  audit: { action: 'audit', interval: 60000, view: auditList },
+};
+
+/** @type {{ key: string, askedAt: number, busy: boolean, rows?: (OpenFile & AuditEvent)[], error?: string }} */
+let listing = { key: '', askedAt: 0, busy: false };
 
 /**
  * The names of files are private, so they need the storage token.
  * @param {string} group
  * @param {import('./reports.js').Cluster} cluster
  */
-function openFiles(group, cluster) {
-  if (listing.group !== group) listing = { group, askedAt: 0, busy: false };
+function privateList(group, cluster) {
+  const { action, interval, view } = LISTINGS[/** @type {keyof typeof LISTINGS} */ (chosen.show)];
+  const key = `${action} ${group}`;
+  if (listing.key !== key) listing = { key, askedAt: 0, busy: false };
   const shown = listing;
-  const request = { action: 'clients', group, fields: {} };
+  const request = { action, group, fields: {} };
   const load = async () => {
     Object.assign(shown, { askedAt: Date.now(), busy: true });
     const { json, error } = await post('browse', request).catch(() => ({ json: undefined, error: 'The agent did not answer.' }));
@@ -80,8 +112,8 @@ function openFiles(group, cluster) {
     };
     return [notice, h('form.toolbar', { onsubmit }, tokenField(request), h('button', { type: 'submit' }, 'Show'))];
   }
-  if (!shown.busy && Date.now() - shown.askedAt > INTERVAL) void load();
-  return shown.rows ? fileList(shown.rows, group, cluster) : notice || empty('Loading…');
+  if (!shown.busy && Date.now() - shown.askedAt > interval) void load();
+  return shown.rows ? view(shown.rows, group, cluster) : notice || empty('Loading…');
 }
 
 /** @param {import('./reports.js').Cluster} cluster */
@@ -91,11 +123,11 @@ export function clientsPage(cluster) {
   const { name, active } = groups.find(group => group.name === chosen.group) ?? groups[0];
   chosen.group = name;
   const choices = Object.fromEntries(groups.map(group => [group.name, group.name]));
-  const content = (/** @type {string} */ on) => (chosen.show === 'clients' ? loaded(resource(`clients/${name}`, INTERVAL, on), clientList) : openFiles(name, cluster));
+  const content = (/** @type {string} */ on) => (chosen.show === 'clients' ? loaded(resource(`clients/${name}`, INTERVAL, on), clientList) : privateList(name, cluster));
   return [
     h('div.choices', {},
       groups.length > 1 && fieldView({ name: 'group', label: 'Group', choices }, chosen),
-      fieldView({ name: 'show', label: 'Show', choices: { clients: 'Clients', 'open-files': 'Open SMB files' } }, chosen)),
+      fieldView({ name: 'show', label: 'Show', choices: { clients: 'Clients', 'open-files': 'Open SMB files', audit: 'Audit log' } }, chosen)),
     h('section.card', {}, active === null || isDown(active)
       ? empty(`The clients of ${name} are unknown, because its active appliance is not responding.`)
       : content(active)),

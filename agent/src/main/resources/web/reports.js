@@ -18,7 +18,7 @@ import { icon } from './icons.js';
 /** @typedef {{ appliance: string, url: string, age?: number, error: string, revision: number, services: View[] }} Report */
 /** @typedef {{ name: string, uid: number, primaryGroup: string, groups: Record<string, number> }} User */
 /** @typedef {{ name: string, active: string | null, state: string, operation?: object, addresses: string[], services: Service[],
- *   volumes: { name: string, fileSystem: string, mirror?: { sync: string, since?: string } }[], definition: { version: number, members: string[], users?: User[] } }} Group */
+ *   volumes: { name: string, fileSystem: string, mirror?: { sync: string, since?: string } }[], definition: { version: number, members: string[], users?: User[], servers?: { names?: string[] } } }} Group */
 /** @typedef {{ self: string, groups: Group[], now: number, reports: Report[], isDown: (name: string) => boolean }} Cluster */
 
 /** Longer than the interval at which the agent asks while no page is open. */

@@ -6,7 +6,7 @@ import { pagedList, table } from './list.js';
 import { mountLines } from './mounts.js';
 import { ageNotices, jobsOf, retentionOf } from './reports.js';
 import { namesIn, reachView } from './rights.js';
-import { actionsColumn, creationBar, jobButtons, nothingYet, shareButtons, targetButtons } from './storage.js';
+import { actionsColumn, creationBar, jobButtons, nothingYet, serverNames, shareButtons, targetButtons } from './storage.js';
 import { badge, muted, note } from './widgets.js';
 
 const SERVICE_STATES = {
@@ -35,7 +35,7 @@ function outages(groups) {
 export function sharesPage(cluster) {
   const { groups } = cluster;
   const options = share => Object.entries(share.options).filter(([key]) => !['comment', 'write', 'read', 'audience'].includes(key)).map(([key, value]) => `${key} = ${value}`);
-  return [creationBar('share-create', cluster), h('section.card', {}, outages(groups), pagedList({
+  return [creationBar('share-create', cluster), serverNames(cluster), h('section.card', {}, outages(groups), pagedList({
     noun: 'shares',
     rows: rowsOf(groups, 'shares'),
     text: share => [share.name, share.group, share.protocol, share.volume, share.path, ...share.clients, ...Object.values(share.options)].join(' '),

@@ -94,6 +94,10 @@ export function rightsFields(share) {
       when: values => kindOf(values) !== 'nfsAudience',
       hint: 'Each user gets a private recycle bin. With 0, deleted files are not kept.', attributes: { inputmode: 'numeric' },
     },
+    {
+      name: 'audit', label: 'Audit', choices: { 'no-audit': 'Off', audit: 'Record deletions, renames and changes of rights' },
+      initial: share?.options.audit ? 'audit' : 'no-audit', ifChanged: true, when: values => kindOf(values) !== 'nfsAudience',
+    },
   ];
 }
 

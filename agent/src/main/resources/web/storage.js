@@ -84,6 +84,22 @@ export function creationBar(action, cluster) {
 }
 
 /**
+ * The names under which clients find each group's SMB server.
+ * @param {Cluster} cluster
+ */
+export const serverNames = cluster => cluster.groups.map(group => {
+  const names = group.definition.servers?.names?.join(', ') ?? '';
+  const form = [{
+    name: 'server-name', label: 'Name and aliases', initial: names, hint: 'Such as files, oldserver. If empty, the server is not announced.',
+    sends: (/** @type {string} */ text) => ({ 'server-name': text.trim() || 'off' }),
+  }];
+  return h('div.creation', { key: group.name }, muted(`Server name of ${group.name}: ${names || 'none'}`),
+    storageEnabled() && isChangeable(group, cluster) && h('button', {
+      type: 'button', 'data-action': 'group-set', onclick: () => ask(`Server name of ${group.name}`, { action: 'group-set', group: group.name, fields: {} }, form),
+    }, 'Change the name'));
+});
+
+/**
  * @param {Cluster} cluster
  * @param {Item} item
  * @param {string} subject names the item in titles

@@ -49,7 +49,24 @@ static int close_after(int file, int error) {
     return close(file) != 0 && !error ? errno : error;
 }
 
+/* Flushes what Samba has added to the audit log beside the stamp (AuditLog.java). A failed disk fails the stamp too. */
+static void flush_audit_log(const char *stamp) {
+    static struct {
+        const char *name;
+        off_t flushed;
+    } logs[] = {{"changes", 0}, {"logons", 0}};
+    for (unsigned i = 0; i < sizeof logs / sizeof *logs; i++) {
+        char path[PATH_MAX];
+        struct stat log;
+        snprintf(path, sizeof path, "%.*s/audit/%s", (int) (strrchr(stamp, '/') - stamp), stamp, logs[i].name);
+        if (lstat(path, &log) != 0 || log.st_size == logs[i].flushed) continue;
+        int file = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+        if (file >= 0 && close_after(file, fdatasync(file)) == 0) logs[i].flushed = log.st_size;
+    }
+}
+
 static int write_stamp(const char *path, uint64_t least, bool quiet, char result[RESULT]) {
+    flush_audit_log(path);
     int file = open_file(path, O_RDWR);
     if (file < 0) return errno;
     /* A named pipe can be opened for reading and writing, although it stores nothing. */

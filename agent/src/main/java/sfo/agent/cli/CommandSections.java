@@ -22,6 +22,7 @@ import sfo.agent.cli.group.GroupCommands;
 import sfo.agent.cli.iscsi.TargetCommands;
 import sfo.agent.cli.service.JobCommands;
 import sfo.agent.cli.service.UnitCommands;
+import sfo.agent.cli.share.AuditCommand;
 import sfo.agent.cli.share.DomainCommands;
 import sfo.agent.cli.share.ListClients;
 import sfo.agent.cli.share.ShareCommands;
@@ -54,6 +55,7 @@ final class CommandSections {
                     UserCommands.class,
                     DomainCommands.class,
                     ListClients.class,
+                    AuditCommand.class,
                     TargetCommands.class,
                     UnitCommands.class,
                     JobCommands.class),

@@ -27,6 +27,7 @@ final class ForwardingRoute {
      */
     static final List<String> FORWARDED = List.of(
             "apply",
+            "audit",
             "clients",
             "group set",
             "group add",

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.AuditEvent;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.DirectoryContents;
@@ -52,6 +53,9 @@ public interface ShareOperations {
 
     /** The body lists each {@link OpenFile} of the SMB clients. */
     CompletionStage<Answer> openFiles(String group);
+
+    /** The body lists each selected {@link AuditEvent}. */
+    CompletionStage<Answer> audit(String group, AuditEvent.Query query);
 
     /** Disconnects the SMB clients that have this {@link OpenFile#path} open. */
     CompletionStage<Answer> closeFile(String group, String path, Operator by);

@@ -154,7 +154,7 @@ public final class Actions {
         if ((step == Step.BROWSE) != (storage && StorageAction.LISTINGS.contains(action.action()))) {
             return Response.text(
                     400,
-                    "Send " + String.join(" and ", StorageAction.LISTINGS)
+                    "Send " + String.join(", ", StorageAction.LISTINGS)
                             + ", and no other action, to /api/v1/actions/browse.");
         }
         String operator = "dashboard at " + client.getHostAddress();

@@ -22,6 +22,8 @@ enum Field {
     ACCESS,
     GUEST,
     HOMES,
+    AUDIT,
+    SERVER_NAME,
     RECYCLE,
     READ("rights", "user or group", "readers"),
     WRITE("rights", "user or group"),
@@ -60,6 +62,8 @@ enum Field {
             case GROUPS -> repeated("group", value);
             case REMOVE_GROUPS -> repeated("remove-group", value);
             case HOMES -> flag(value, "homes");
+            case AUDIT -> flag(value, "audit", "no-audit");
+            case SERVER_NAME -> List.of("--server-name=" + value);
             case AUDIENCE -> flag(value, "everyone");
             case CLIENTS -> repeated("client", value);
             case INITIATORS -> repeated("initiator", value);

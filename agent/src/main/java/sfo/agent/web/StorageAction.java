@@ -17,7 +17,7 @@ import sfo.protocol.model.Rights;
  */
 record StorageAction(String command, List<Field> fields) {
     /** The actions that only list files. Their names are private, so the read token does not suffice. */
-    static final List<String> LISTINGS = List.of("snapshot-browse", "clients");
+    static final List<String> LISTINGS = List.of("snapshot-browse", "clients", "audit");
 
     private static final Map<String, StorageAction> ALL = Stream.of(
                     of(
@@ -28,6 +28,7 @@ record StorageAction(String command, List<Field> fields) {
                             Field.ACCESS,
                             Field.GUEST,
                             Field.HOMES,
+                            Field.AUDIT,
                             Field.RECYCLE,
                             Field.WRITE,
                             Field.READ,
@@ -38,6 +39,7 @@ record StorageAction(String command, List<Field> fields) {
                             Field.PROTOCOL,
                             Field.ACCESS,
                             Field.GUEST,
+                            Field.AUDIT,
                             Field.RECYCLE,
                             Field.WRITE,
                             Field.READ,
@@ -46,6 +48,8 @@ record StorageAction(String command, List<Field> fields) {
                     of("share destroy", Field.PROTOCOL),
                     of("share close"),
                     new StorageAction("clients --files --json", List.of()),
+                    new StorageAction("audit --limit=1000 --json", List.of()),
+                    new StorageAction("group set", List.of(Field.SERVER_NAME)),
                     of("user add", Field.PASSWORD, Field.GROUPS),
                     of("user set", Field.GROUPS, Field.REMOVE_GROUPS),
                     of("user passwd", Field.PASSWORD),
@@ -154,8 +158,8 @@ record StorageAction(String command, List<Field> fields) {
         }
         // These are the defaults of a new share.
         return options.stream()
-                .filter(option ->
-                        changed || !List.of("--read-write", "--no-guest").contains(option))
+                .filter(option -> changed
+                        || !List.of("--read-write", "--no-guest", "--no-audit").contains(option))
                 .toList();
     }
 }

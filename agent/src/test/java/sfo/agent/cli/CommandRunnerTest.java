@@ -855,6 +855,7 @@ class CommandRunnerTest {
             Map.entry("alert list", ""),
             Map.entry("alert test", ""),
             Map.entry("clients", "g1"),
+            Map.entry("audit", "g1"),
             Map.entry("volume grow", "tank --size +1G"),
             Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
             Map.entry("target resolve", "g1 vm --lun 1 --use restored"),

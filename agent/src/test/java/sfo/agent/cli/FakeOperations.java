@@ -40,6 +40,7 @@ import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.AuditEvent;
 import sfo.protocol.control.ExistingData;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.OpenFile;
@@ -653,6 +654,17 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> clients(String group) {
         return CompletableFuture.completedFuture(Answer.done("", List.of()));
+    }
+
+    @Override
+    public CompletionStage<Answer> audit(String group, AuditEvent.Query query) {
+        asked.add(query);
+        return CompletableFuture.completedFuture(Answer.done(
+                "",
+                List.of(
+                        new AuditEvent(NOW, "alice", "10.77.0.21", AuditEvent.Action.RENAME, "tank/a", "tank/\u009b2J"),
+                        new AuditEvent(
+                                NOW, "x\ny", "10.77.0.22", AuditEvent.Action.FAILED_LOGON, "", "NO_SUCH_USER"))));
     }
 
     @Override

@@ -55,6 +55,9 @@ class GroupSettingsTest {
         if (type instanceof SettingType.Choice choice) {
             return choice.words().stream();
         }
+        if (type instanceof SettingType.HostNames) {
+            return Stream.of("files", "files,old-server");
+        }
         return type instanceof SettingType.Seconds seconds
                 ? Stream.of(seconds.min(), seconds.max()).map(String::valueOf)
                 : Stream.of("@weekly");
@@ -129,6 +132,11 @@ class GroupSettingsTest {
                 "--drill off --auto-failover off",
                 "--drill off --nfs-lease 30",
                 "--replica b --nfs-lease 30",
+                "--server-name files.example.com",
+                "--server-name files,",
+                "--server-name 1234",
+                "--server-name sixteen-letters0",
+                "--server-name=-files",
                 "--nfs-lease 9",
                 "--nfs-lease 181",
                 "--nfs-lease 90s",

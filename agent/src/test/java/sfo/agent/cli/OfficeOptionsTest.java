@@ -3,9 +3,12 @@ package sfo.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import java.time.Instant;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import sfo.protocol.control.AuditEvent;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Share;
 
@@ -51,6 +54,8 @@ class OfficeOptionsTest {
             --nfs --everyone --homes                                 | an SMB share
             --smb --homes --path homes/%S                            | without variables
             --smb --homes --write alice                              | a directory per user
+            --nfs --everyone --audit                                 | an SMB share
+            --smb --option audit=no                                  | expected yes
             --smb --option homes=no                                  | expected yes
             """)
     void whatCannotWorkIsRefused(String options, String message) {
@@ -65,6 +70,47 @@ class OfficeOptionsTest {
         assertThat(console.out.toString())
                 .containsPattern("alice +10.77.0.21 +write,locked +tank/docs/offer.docx")
                 .contains("tank/docs/?2J");
+    }
+
+    @Test
+    void theAuditIsTurnedOnAndOff() {
+        assertThat(created("sales --smb --audit").options()).containsEntry("audit", "yes");
+        assertThat(console.types(agent, "share set g1 docs --smb --no-audit")).isZero();
+        assertThat(((Requests.ShareChange) agent.asked.getLast()).options()).containsOnly(entry("audit", ""));
+    }
+
+    @Test
+    void theAuditLogIsShownWithoutControlCharacters() {
+        assertThat(console.types(agent, "audit g1 --path a --user alice --before 2027-01-31T18:00:00Z --limit 5"))
+                .isZero();
+        assertThat(agent.asked)
+                .containsExactly(
+                        new AuditEvent.Query("a", "alice", Optional.of(Instant.parse("2027-01-31T18:00:00Z")), 5));
+        assertThat(console.out.toString())
+                .containsPattern("alice +10.77.0.21 +rename +tank/a -> tank/\\?2J")
+                .containsPattern("x\\?y +10.77.0.22 +failed logon +NO_SUCH_USER");
+        assertThat(console.types(agent, "audit g1 --before yesterday")).isEqualTo(2);
+        assertThat(console.types(agent, "audit g1 --limit 10001")).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "sales/2026/offer.docx, tank/sales/2026/offer.docx, true",
+        "OFFER.docx, tank/sales/2026/offer.docx, true",
+        "sales\\2026\\, tank/sales/2026/offer.docx, true",
+        "sales/2026/offer.docx, tank/sales/2026, true",
+        "tank/sales/2026/offer.docx, tank/sales/2026, true",
+        "offer, tank/sales/2026/offer.docx, false",
+        "sales/2026/offer.docx, tank/sales/202, false",
+        "offer.docx, tank, false",
+        "offer.docx, '', false"
+    })
+    void aPathSelectsTheFileAndTheFoldersAboveIt(String typed, String changed, boolean selected) {
+        var query = new AuditEvent.Query(typed, "", Optional.empty(), 1);
+        assertThat(query.selects(new AuditEvent(Instant.EPOCH, "ann", "", AuditEvent.Action.DELETE, changed, "")))
+                .isEqualTo(selected);
+        assertThat(query.selects(new AuditEvent(Instant.EPOCH, "ann", "", AuditEvent.Action.RENAME, "tank/x", changed)))
+                .isEqualTo(selected);
     }
 
     @Test

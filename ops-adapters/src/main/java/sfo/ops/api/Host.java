@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import sfo.ops.volume.Mirror;
+import sfo.protocol.control.AuditEvent;
 import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.ImageSpace;
@@ -319,6 +320,11 @@ public interface Host {
 
     /** The files that the group's SMB clients have open on this host. */
     default List<OpenFile> openFiles(GroupDefinition group, Call call) throws HostException {
+        return List.of();
+    }
+
+    /** The selected events of the group's audit log, oldest first. */
+    default List<AuditEvent> audit(GroupDefinition group, AuditEvent.Query query, Call call) throws HostException {
         return List.of();
     }
 

@@ -76,6 +76,8 @@ import sfo.ops.share.nfs.NfsDrain;
 import sfo.ops.share.nfs.NfsFindings;
 import sfo.ops.share.nfs.NfsGrace;
 import sfo.ops.share.nfs.NfsServerAdapter;
+import sfo.ops.share.smb.Announced;
+import sfo.ops.share.smb.AuditLog;
 import sfo.ops.share.smb.ControllerWatch;
 import sfo.ops.share.smb.DomainMember;
 import sfo.ops.share.smb.InstalledModules;
@@ -102,6 +104,7 @@ import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
 import sfo.ops.volume.sendreceive.SnapshotMirror;
 import sfo.ops.volume.shared.SharedDisk;
+import sfo.protocol.control.AuditEvent;
 import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.ImageSpace;
@@ -119,6 +122,7 @@ import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
@@ -243,7 +247,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         families.put(
                 "share",
                 withoutOffline(
-                        new SmbServerAdapter(exec, servers),
+                        new Announced(new SmbServerAdapter(exec, servers), servers),
                         new ByKernel<>(Resource.NfsServer::kernel, kernelNfs, new NfsServerAdapter(exec, servers)),
                         new AnsweringSharesAdapter()));
         families.put(
@@ -341,6 +345,15 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
     @Override
     public List<OpenFile> openFiles(GroupDefinition group, Call call) throws HostException {
         return new SmbOpenFiles(exec, servers, group.name(), mounts(group)).list(call);
+    }
+
+    @Override
+    public List<AuditEvent> audit(GroupDefinition group, AuditEvent.Query query, Call call) throws HostException {
+        if (group.volumes().isEmpty()) {
+            return List.of();
+        }
+        Path state = mountPoint(group.name(), group.volumes().getFirst().name()).resolve(Share.RECORDS);
+        return new AuditLog(state, mounts(group)).read(query, call);
     }
 
     @Override
@@ -444,6 +457,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
                         choice.name(), choice.family(), choice.lacks().get())));
         // List these optional features as separate plugins, so that their absence does not block a failover of shares.
         all.add(Lack.plugin(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", InstalledModules.lacks()));
+        all.add(Lack.plugin(ServerSettings.DISCOVERY_PLUGIN, "share", Announced.missingDaemons()));
         all.add(Lack.plugin(ContinuousShares.PLUGIN, "share", PersistentHandles.lacks()));
         Map<String, List<Lack>> ofVolumes = new TreeMap<>(snapshots.lacks());
         ofVolumes.put(Volume.DRBD_PLUGIN, DrbdMirror.lacks());

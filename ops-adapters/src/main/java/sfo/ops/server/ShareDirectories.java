@@ -30,6 +30,16 @@ public final class ShareDirectories {
         return Path.of(mount, share.directory());
     }
 
+    /** A path that Samba has reported, with the volume's name in place of its mount point. Samba names a share's root ".". */
+    public static String onVolume(String absolute, Map<String, String> mounts) {
+        String path = absolute.endsWith("/.") ? absolute.substring(0, absolute.length() - 2) : absolute;
+        return mounts.entrySet().stream()
+                .filter(mount -> (path + "/").startsWith(mount.getValue() + "/"))
+                .map(mount -> mount.getKey() + path.substring(mount.getValue().length()))
+                .findFirst()
+                .orElse(path);
+    }
+
     /**
      * Checks that each share's directory exists. Only the default directory is created: any other missing directory
      * indicates a problem with the volume, which an empty share would hide.

@@ -16,7 +16,7 @@ public enum Feature {
     STATED_ACCESS,
     /** On request, the agent's survey tests its access to the destinations of jobs. */
     DESTINATION_CHECKS,
-    /** The agent applies the options of {@link OfficeShares}. */
+    /** The agent applies the options of {@link OfficeShares}, and stores {@link ServerSettings#names}. */
     OFFICE_SHARES;
 
     /** The oldest release that can be a peer. */

@@ -11,7 +11,10 @@ public final class OfficeShares {
     /** The number of days for which deleted files are kept. */
     public static final String RECYCLE = "recycle";
 
-    public static final List<String> OPTIONS = List.of(HOMES, RECYCLE);
+    /** With the value {@code yes}, deletions, renames and changes of rights are recorded. */
+    public static final String AUDIT = "audit";
+
+    public static final List<String> OPTIONS = List.of(AUDIT, HOMES, RECYCLE);
 
     /** The last component of the path of a share with {@link #HOMES}. No client can choose its value. */
     public static final String ACCOUNT = "%u";
@@ -26,6 +29,10 @@ public final class OfficeShares {
 
     public static boolean hasHomes(Share share) {
         return share.options().containsKey(HOMES);
+    }
+
+    public static boolean isAudited(Share share) {
+        return share.options().containsKey(AUDIT);
     }
 
     public static Optional<String> recycleDays(Share share) {
@@ -47,7 +54,10 @@ public final class OfficeShares {
     public static void check(Share share) {
         if (share.protocol() == Share.Protocol.NFS && usesAny(share)) {
             throw new Invalid(
-                    "share", share.name(), "an SMB share, because NFS exports have no --homes and no --recycle");
+                    "share", share.name(), "an SMB share, because NFS exports have no --homes, --recycle or --audit");
+        }
+        if (!share.options().getOrDefault(AUDIT, "yes").equals("yes")) {
+            throw new Invalid("option " + AUDIT, share.options().getOrDefault(AUDIT, ""), "yes, or --no-audit");
         }
         if (hasHomes(share)) {
             checkHomes(share);

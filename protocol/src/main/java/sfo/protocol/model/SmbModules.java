@@ -24,6 +24,7 @@ public final class SmbModules {
     public static boolean neededBy(GroupDefinition group) {
         return group.shares().stream()
                 .anyMatch(share -> share.options().containsKey(MODULES)
+                        || OfficeShares.isAudited(share)
                         || OfficeShares.recycleDays(share).isPresent());
     }
 

@@ -37,7 +37,7 @@ final class StoredProtection {
                 .withAutoFailover(Optional.of(new AutoFailover(Stored.AT, Optional.of(Stored.AT), true)))
                 .withDrills(Optional.of(new DrillSchedule("0 3 * * 0", "Europe/Berlin", Stored.AT)))
                 .withUnits(List.of("postgresql@15-main.service"));
-        ServerSettings settings = new ServerSettings(true, 30);
+        ServerSettings settings = ServerSettings.DEFAULT.withRelaxed(true).withNfsLease(30);
         Map<String, Object> all = new TreeMap<>(ofTheVote());
         all.put("block-request", new BlockRequest("files", "tank", 1L << 32, 4096));
         all.put(

@@ -147,6 +147,7 @@ public final class GroupExport {
                 .put("read-only", share.readOnly())
                 .put("guest", share.guest())
                 .put("continuous", ContinuousShares.isOne(share))
+                .put("audit", OfficeShares.isAudited(share))
                 .put("homes", OfficeShares.hasHomes(share))
                 .put("recycle", OfficeShares.recycleDays(share).orElse(""))
                 .put("durability", share.options().getOrDefault(Durability.OPTION, ""))

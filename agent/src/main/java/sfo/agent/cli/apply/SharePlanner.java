@@ -130,8 +130,10 @@ record SharePlanner(ApplyPlan plan) {
         if (Values.flag(object, "continuous").orElse(false)) {
             options.put(ContinuousShares.OPTION, "yes");
         }
-        if (Values.flag(object, "homes").orElse(false)) {
-            options.put(OfficeShares.HOMES, "yes");
+        for (String flag : List.of(OfficeShares.HOMES, OfficeShares.AUDIT)) {
+            if (Values.flag(object, flag).orElse(false)) {
+                options.put(flag, "yes");
+            }
         }
         object.value("recycle", OfficeShares::recycleOption)
                 .filter(days -> !days.isEmpty())

@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.OnOptionalGroup;
 import sfo.agent.cli.command.Overrides;
@@ -275,13 +276,20 @@ public final class GroupCommands extends CommandGroup {
                 }
                 return changeInterface(group);
             }
-            if (network.dryRun) {
-                throw new Session.Usage("--dry-run requires --address, --gateway, --route or --nic");
+            if (network.dryRun && !values.keySet().equals(java.util.Set.of(GroupSetting.SERVER_NAME))) {
+                throw new Session.Usage("--dry-run requires --address, --gateway, --route, --nic or --server-name");
             }
             if (alone > 0 && (alone > 1 || mac != null || quorum)) {
                 throw new Session.Usage(
                         "--replica, " + SETTINGS
                                 + ", --no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
+            }
+            if (network.dryRun) {
+                return DryRun.of(
+                        this,
+                        group.name(),
+                        now -> GroupSetting.apply(now, values, session().now().atZone(ZoneOffset.UTC)),
+                        "Set the server name to " + values.get(GroupSetting.SERVER_NAME) + ". Clients stay connected.");
             }
             if (replica.isGiven()) {
                 return replica.submit(this, group);

@@ -52,7 +52,9 @@ final class InterfaceForm {
                     "Change the network device on one member. OPTION is spare, ipvlan or no-mac-test. Can be repeated.")
     List<String> nics = new ArrayList<>();
 
-    @Option(names = "--dry-run", description = "Check a change of address, gateway, route or NIC, but do not make it.")
+    @Option(
+            names = "--dry-run",
+            description = "Check a change of address, gateway, route, NIC or server name, but do not make it.")
     boolean dryRun;
 
     boolean isGiven() {

@@ -20,6 +20,7 @@ public final class ShareAccess {
     private static final List<String> SHOWN = List.of(
             Rights.WRITE,
             Rights.READ,
+            OfficeShares.AUDIT,
             OfficeShares.RECYCLE,
             "valid users",
             "invalid users",

@@ -59,7 +59,7 @@ public final class ListClients extends Look.AtGroup {
     }
 
     /** Clients choose the names of initiators and files, which must not control the terminal. */
-    private static String cell(String text) {
+    static String cell(String text) {
         return text.isEmpty() ? "-" : text.replaceAll("\\p{Cc}", "?");
     }
 }

@@ -53,6 +53,8 @@ public final class ShareCommands extends CommandGroup {
             "Keep SMB clients' open files and locks through a move or a failover. Opening a file becomes much slower."
                     + " Needs Samba 4.25 on every member. The group's first and last such share restart its SMB server.";
 
+    private static final String AUDIT =
+            "Record who deletes, renames or changes the rights of files over SMB. sfo audit shows the record.";
     private static final String RECYCLE =
             "Keep the files that SMB clients delete for this many days, in a private folder for each user below .recycle. 0 keeps no more files.";
     private static final String DURABILITY =
@@ -188,6 +190,9 @@ public final class ShareCommands extends CommandGroup {
         @Option(names = "--recycle", paramLabel = "DAYS", description = RECYCLE)
         String recycle = "0";
 
+        @Option(names = "--audit", description = AUDIT)
+        boolean audit;
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -223,6 +228,7 @@ public final class ShareCommands extends CommandGroup {
             List<String> allowed = clients(protocol, clients, readOnly, derived);
             derived.putAll(access.options(readOnly, !clients.isEmpty()));
             derived.put(OfficeShares.HOMES, homes ? "yes" : "");
+            derived.put(OfficeShares.AUDIT, audit ? "yes" : "");
             derived.put(OfficeShares.RECYCLE, OfficeShares.recycleOption(recycle));
             derived.values().removeIf(String::isEmpty);
             options.putAll(derived);
@@ -318,6 +324,10 @@ public final class ShareCommands extends CommandGroup {
         @Nullable
         String recycle;
 
+        @Option(names = "--audit", negatable = true, description = AUDIT)
+        @Nullable
+        Boolean audit;
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -355,6 +365,9 @@ public final class ShareCommands extends CommandGroup {
             if (durability != null) {
                 options.put(Durability.OPTION, durability.equals(Durability.INHERITED) ? "" : durability);
             }
+            if (audit != null) {
+                options.put(OfficeShares.AUDIT, audit ? "yes" : "");
+            }
             if (recycle != null) {
                 options.put(OfficeShares.RECYCLE, OfficeShares.recycleOption(recycle));
             }
@@ -364,7 +377,7 @@ public final class ShareCommands extends CommandGroup {
             if (!readOnly && !readWrite && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
                 throw new Session.Usage(
                         "nothing to change: expected --write, --read, --read-only, --read-write, --guest, --no-guest,"
-                                + " --continuous, --no-continuous, --durability, --recycle, --client, --everyone, --mount-path or --option");
+                                + " --continuous, --no-continuous, --durability, --audit, --no-audit, --recycle, --client, --everyone, --mount-path or --option");
             }
             List<Share> named = named(known(group), name);
             Share.Protocol protocol = protocol(named);

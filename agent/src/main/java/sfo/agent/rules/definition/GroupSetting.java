@@ -61,6 +61,14 @@ public enum GroupSetting {
             group -> group.serverSettings().nfs3Locks() ? "on" : "off",
             (group, value, now) ->
                     group.withServerSettings(group.serverSettings().withNfs3Locks(value.equals("on")))),
+    SERVER_NAME(
+            "server-name",
+            new SettingType.HostNames(),
+            "off",
+            "Announce the SMB server to Windows and macOS under this name. Further names are aliases, such as that of an old server.",
+            group -> SettingType.HostNames.text(group.serverSettings().names()),
+            (group, value, now) ->
+                    group.withServerSettings(group.serverSettings().withNames(SettingType.HostNames.list(value)))),
     UNMODIFIED_SERVERS(
             "unmodified-servers",
             SettingType.Choice.ON_OFF,

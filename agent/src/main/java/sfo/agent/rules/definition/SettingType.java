@@ -76,6 +76,42 @@ public sealed interface SettingType {
         }
     }
 
+    /** Names that are valid in both DNS and NetBIOS. */
+    record HostNames() implements SettingType {
+        private static final int MOST = 8;
+
+        static String text(List<String> names) {
+            return names.isEmpty() ? "off" : String.join(",", names);
+        }
+
+        static List<String> list(String value) {
+            return value.equals("off") ? List.of() : List.of(value.split(",", -1));
+        }
+
+        @Override
+        public String label() {
+            return "NAME[,ALIAS...]|off";
+        }
+
+        @Override
+        public String parse(String option, String text, Instant now) {
+            List<String> names = list(text.toLowerCase(Locale.ROOT)).stream()
+                    .map(String::strip)
+                    .distinct()
+                    .toList();
+            if (names.size() > MOST
+                    || !names.stream()
+                            .allMatch(name -> name.matches("(?!\\d+$|off$)[a-z\\d]([a-z\\d-]{0,13}[a-z\\d])?"))) {
+                throw new Invalid(
+                        option,
+                        text,
+                        "off, or up to " + MOST
+                                + " names of at most 15 letters, digits and inner hyphens, without a domain, such as files,oldserver");
+            }
+            return text(names);
+        }
+    }
+
     record Schedule() implements SettingType {
         @Override
         public String label() {

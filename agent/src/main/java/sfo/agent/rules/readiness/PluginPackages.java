@@ -13,6 +13,7 @@ import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
 
@@ -74,6 +75,7 @@ public final class PluginPackages {
         add(all, "winbind libnss-winbind samba-common-bin", Domain.PLUGIN);
         add(all, "nfs-ganesha nfs-ganesha-vfs rpcbind netbase dbus-daemon dbus-bin libnfs-utils", "NfsServer");
         add(all, "nfs-kernel-server rpcbind netbase libnfs-utils", KernelServer.NFS.plugin());
+        add(all, "avahi-daemon wsdd2", ServerSettings.DISCOVERY_PLUGIN);
         add(all, "tgt", "IscsiServer");
         add(all, "rsync", AutoService.COPYING);
         add(all, "fence-agents", FENCE);

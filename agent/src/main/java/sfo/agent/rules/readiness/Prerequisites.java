@@ -23,6 +23,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Rights;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
@@ -35,6 +36,7 @@ public final class Prerequisites {
             AutoService.COPYING,
             Volume.RESERVATIONS_PLUGIN,
             SmbModules.PREVIOUS_VERSIONS_PLUGIN,
+            ServerSettings.DISCOVERY_PLUGIN,
             ContinuousShares.PLUGIN);
 
     private Prerequisites() {}
@@ -58,6 +60,8 @@ public final class Prerequisites {
             case "SmbServer" -> hasShare(group, Share.Protocol.SMB);
             case SmbModules.PLUGIN -> SmbModules.neededBy(group);
             case SmbModules.PREVIOUS_VERSIONS_PLUGIN -> SmbModules.showsPreviousVersions(group);
+            case ServerSettings.DISCOVERY_PLUGIN ->
+                !group.serverSettings().names().isEmpty();
             case ContinuousShares.PLUGIN -> ContinuousShares.anyIn(group.shares());
             case "NfsServer" ->
                 hasShare(group, Share.Protocol.NFS) && !group.byKernel().contains(KernelServer.NFS);
@@ -71,6 +75,11 @@ public final class Prerequisites {
             case AutoService.COPYING -> group.services().stream().anyMatch(Prerequisites::usesRsync);
             default -> hasVolume(group, v -> v.kind().plugins().contains(plugin));
         };
+    }
+
+    /** Whether a change is refused without the plugin. */
+    private static boolean requires(GroupDefinition group, String plugin) {
+        return uses(group, plugin) && !plugin.equals(ServerSettings.DISCOVERY_PLUGIN);
     }
 
     private static boolean hasVolume(GroupDefinition group, Predicate<Volume> matching) {
@@ -92,7 +101,10 @@ public final class Prerequisites {
      */
     public static List<Reason> toJoin(GroupDefinition group, SurveyView survey) {
         return Stream.concat(
-                        missing(survey, p -> uses(group, p.name()) || p.family().equals("fence"), Weight.BLOCKS)
+                        missing(
+                                survey,
+                                p -> requires(group, p.name()) || p.family().equals("fence"),
+                                Weight.BLOCKS)
                                 .stream(),
                         olderRelease(group, survey, Weight.BLOCKS).stream())
                 .toList();
@@ -107,7 +119,7 @@ public final class Prerequisites {
                 .withUsers(added(before.users(), after.users()));
         return surveys.stream()
                 .flatMap(survey -> Stream.concat(
-                        missing(survey, p -> uses(added, p.name()), Weight.BLOCKS).stream(),
+                        missing(survey, p -> requires(added, p.name()), Weight.BLOCKS).stream(),
                         olderRelease(added, survey, Weight.BLOCKS).stream()))
                 .toList();
     }
@@ -125,6 +137,9 @@ public final class Prerequisites {
     private static Optional<String> unknownFields(GroupDefinition group, SurveyView survey) {
         if (!group.removedUsers().isEmpty() && !survey.supports(Feature.REMOVED_USERS)) {
             return Optional.of("the record of removed users");
+        }
+        if (!group.serverSettings().names().isEmpty() && !survey.supports(Feature.OFFICE_SHARES)) {
+            return Optional.of("--server-name");
         }
         return group.targets().stream().anyMatch(IscsiTarget::everyone) && !survey.supports(Feature.STATED_ACCESS)
                 ? Optional.of("--everyone for a target")
@@ -188,7 +203,7 @@ public final class Prerequisites {
                         : Optional.empty())
                 .or(() -> group.shares().stream().anyMatch(OfficeShares::usesAny)
                                 && !survey.supports(Feature.OFFICE_SHARES)
-                        ? Optional.of(olderRelease(survey, "--homes and --recycle", weight))
+                        ? Optional.of(olderRelease(survey, "--homes, --recycle, --quota and --audit", weight))
                         : Optional.empty())
                 .map(reason -> reason.withWeight(weight));
     }

@@ -245,7 +245,7 @@ public final class Planner {
                     mounts,
                     state,
                     in.group().byKernel().contains(KernelServer.NFS),
-                    settings,
+                    settings.map(all -> all.withNames(List.of())),
                     MixedShares.among(nfs, smb));
             // Start the NFS server after the units. Its grace period begins when it starts, and could otherwise run out
             // while a slow unit keeps the address down.

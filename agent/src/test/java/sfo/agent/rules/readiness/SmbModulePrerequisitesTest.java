@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.rules.Sample;
@@ -12,6 +13,7 @@ import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
@@ -67,7 +69,7 @@ class SmbModulePrerequisitesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"homes, yes", "recycle, 30"})
+    @CsvSource({"homes, yes", "audit, yes", "recycle, 30"})
     void thePreviousReleaseCannotServeTheOfficeOptions(String key, String value) {
         GroupDefinition group = Sample.group()
                 .withShares(List.of(new Share(
@@ -84,6 +86,27 @@ class SmbModulePrerequisitesTest {
 
         assertThat(Prerequisites.toChange(Sample.group(), group, List.of(previous)))
                 .singleElement()
-                .satisfies(reason -> assertThat(reason.text()).contains("older release", "--homes and --recycle"));
+                .satisfies(reason -> assertThat(reason.text()).contains("older release", "--" + key));
+    }
+
+    @Test
+    void aServerNameNeedsThisReleaseButNotItsDaemons() {
+        GroupDefinition named = Sample.group().withServerSettings(ServerSettings.DEFAULT.withNames(List.of("files")));
+        var previous = new SurveyView("b", List.of(), List.of(), false, List.of("a"), List.of(), Feature.BASELINE);
+        var withoutDaemons = new SurveyView(
+                "b",
+                List.of(),
+                List.of(Lack.plugin(ServerSettings.DISCOVERY_PLUGIN, "share", List.of(Lack.install("wsdd2", "wsdd2")))),
+                false,
+                List.of("a"),
+                List.of(),
+                Feature.supported());
+
+        assertThat(Prerequisites.toVote(named, previous)).isPresent();
+        assertThat(Prerequisites.toChange(Sample.group(), named, List.of(withoutDaemons)))
+                .isEmpty();
+        assertThat(Prerequisites.toFailOver(named, withoutDaemons, "a"))
+                .extracting(reason -> reason.weight() + " " + reason.mend())
+                .containsExactly("WARNS on b, run: apt-get install wsdd2");
     }
 }

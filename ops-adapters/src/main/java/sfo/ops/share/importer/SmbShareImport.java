@@ -14,6 +14,7 @@ import sfo.ops.share.smb.SmbOptions;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.SmbVariables;
@@ -68,6 +69,11 @@ final class SmbShareImport {
         List<String> modules = SmbModuleImport.modules(settings, lost, warnings);
         if (!modules.isEmpty()) {
             options.put(SmbModules.MODULES, String.join(" ", modules));
+        }
+        if (SmbSettings.words(settings.get(SmbModules.MODULES)).stream().anyMatch(module -> module.endsWith("audit"))) {
+            options.put(OfficeShares.AUDIT, "yes");
+            warnings.add(
+                    "Deletions, renames and changes of rights are recorded for sfo audit, and not sent to syslog.");
         }
         Set<String> keys = new TreeSet<>(settings.own().keySet());
         keys.addAll(SmbOptions.KEYS);

@@ -26,6 +26,7 @@ import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.OfficeShares;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
@@ -39,6 +40,8 @@ public final class SmbConf {
     /** Samba's special section that gives each user a personal share, named after the user. */
     public static final String HOMES = "homes";
 
+    static final String WORKGROUP = "WORKGROUP";
+
     /**
      * Disables directory leases. Samba has this setting only for the whole server, and applies it to the next open
      * after a reload.
@@ -47,8 +50,8 @@ public final class SmbConf {
 
     private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
 
-    private static final Pattern CONNECTION_SETTING =
-            Pattern.compile("(?m)^ +(server min protocol|map to guest|restrict anonymous|include|"
+    private static final Pattern CONNECTION_SETTING = Pattern.compile(
+            "(?m)^ +(server min protocol|map to guest|restrict anonymous|include|netbios aliases|log level|debug syslog format|max log size|"
                     + UserFolders.REPAIRED_BIN + ") = .*\n");
 
     private SmbConf() {}
@@ -97,7 +100,12 @@ public final class SmbConf {
         out.append("[global]\n");
         Map<String, Object> global = new LinkedHashMap<>();
         global.put("netbios name", netbiosName(server.group()));
-        global.put("workgroup", "WORKGROUP");
+        ServerSettings settings = server.settings().orElse(ServerSettings.DEFAULT.withRelaxed(true));
+        if (!settings.names().isEmpty()) {
+            // The main name stays, because the server's SID and its account in a domain belong to it.
+            global.put("netbios aliases", String.join(" ", settings.names()));
+        }
+        global.put("workgroup", WORKGROUP);
         global.put("server role", "standalone server");
         global.put("server string", server.group());
         global.put("server min protocol", "SMB2_02");
@@ -108,7 +116,6 @@ public final class SmbConf {
         global.put("map to guest", guests ? "Bad User" : "Never");
         // Level 1 would keep guests from listing the shares, so guard-shares.so hides the users from them instead.
         global.put("restrict anonymous", guests ? "0" : "2");
-        ServerSettings settings = server.settings().orElse(ServerSettings.DEFAULT.withRelaxed(true));
         global.put("sync always", settings.relaxed() || settings.unmodified() ? "yes" : "no");
         global.put("include", folder.resolve(Preload.UNPROVED));
         global.put("strict sync", "yes");
@@ -125,7 +132,7 @@ public final class SmbConf {
         }
         global.put("ncalrpc dir", folder.resolve("ncalrpc"));
         global.put("log file", folder.resolve("smbd.log"));
-        global.put("max log size", "4096");
+        global.putAll(AuditLog.settings(server.state()));
         server.domain().map(DomainMember::settings).ifPresent(global::putAll);
         global.putAll(serverWide(server.shares()));
 
@@ -146,7 +153,8 @@ public final class SmbConf {
                 .toList();
         for (Share share : sorted) {
             String path = path(share, server.mounts());
-            share(out, UserFolders.asServed(share), path);
+            Share served = AuditLog.asServed(UserFolders.asServed(share), OfficeShares.isAudited(share));
+            share(out, served, path);
             out.append(UserFolders.render(share, path, folder));
             if (settings.unmodified()
                     ? Durability.of(share, settings) == Durability.CLIENT
@@ -159,8 +167,7 @@ public final class SmbConf {
             }
             if (previousVersions) {
                 out.append(PreviousVersions.render(
-                        UserFolders.asServed(share),
-                        Objects.requireNonNull(server.mounts().get(share.volume()))));
+                        served, Objects.requireNonNull(server.mounts().get(share.volume()))));
             }
         }
         // This comes last, because the file overrides parameters of the shares above.

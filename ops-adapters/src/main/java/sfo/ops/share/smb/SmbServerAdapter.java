@@ -142,6 +142,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         ServerConfig config = SmbConf.config(resource, server.folder());
         ShareDirectories.require(resource.shares(), resource.mounts());
         SmbConf.makeState(Path.of(resource.state()));
+        AuditLog.createDirectory(resource.state());
         if (make(server, config, resource, call)) {
             List<String> silent = new ArrayList<>();
             Poll.Condition reloaded = () -> {

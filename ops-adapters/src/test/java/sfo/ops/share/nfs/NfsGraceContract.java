@@ -37,7 +37,8 @@ abstract class NfsGraceContract extends Sandbox {
     final ServerHost host = new ServerHost(this);
     final NfsGrace grace = new NfsGrace(host.servers("run"), host.group);
     final NlmClient version3 = new NlmClient(host);
-    ServerSettings settings = new ServerSettings(false, ServerSettings.LONGEST_LEASE, true, false, false);
+    ServerSettings settings =
+            ServerSettings.DEFAULT.withNfsLease(ServerSettings.LONGEST_LEASE).withNfs3Locks(true);
     private List<Share> moreExports = List.of();
     private final List<Nfs41Client> clients = new ArrayList<>();
 

@@ -27,6 +27,7 @@ import sfo.agent.rules.saga.Planner;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.AuditEvent;
 import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -243,6 +244,11 @@ public record LocalShares(GroupsPart part, GroupAccess access, PeerOperations pe
     @Override
     public CompletionStage<Answer> openFiles(String group) {
         return listed(group, part.host()::openFiles);
+    }
+
+    @Override
+    public CompletionStage<Answer> audit(String group, AuditEvent.Query query) {
+        return listed(group, (definition, call) -> part.host().audit(definition, query, call));
     }
 
     private interface Listing {
