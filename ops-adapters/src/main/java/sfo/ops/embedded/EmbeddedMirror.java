@@ -92,8 +92,7 @@ final class EmbeddedMirror implements Mirror {
             }
             Entry entry = volumes.settle(id);
             Running running = volumes.running(id);
-            String link = running.peer().isEmpty() ? running.export() : running.export() + " with " + running.peer();
-            String kept = entry.kept().isEmpty() ? "" : " split-brain copy in " + entry.kept();
+            String kept = entry.kept().isEmpty() ? "" : "split-brain copy in " + entry.kept();
             Hold hold = volumes.holds().state(id, running.role(), entry.sync());
             return new MirrorState(
                             group,
@@ -104,7 +103,7 @@ final class EmbeddedMirror implements Mirror {
                             entry.since(),
                             0,
                             hold == Hold.WAITING ? volumes.holds().link(id).orElse("") : running.export(),
-                            (link + kept).strip())
+                            kept)
                     .withHold(hold);
         });
     }

@@ -14,7 +14,7 @@ import java.util.Optional;
  *     times
  * @param bytesBehind how far the peer is behind; 0 if it is up to date or the amount is unknown
  * @param link the unique name of the current or last replication connection; empty if there was none
- * @param detail text for the operator, such as the export or an error
+ * @param detail text for the operator, such as an error
  * @param resync present during a resync whose progress is known; never stored
  * @param hold empty if the volume does not support holding writes until a replica vote; never stored
  * @param copies empty if no other copy is known; never stored

@@ -3,7 +3,6 @@ package sfo.agent.cli.render;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import sfo.agent.rules.alert.Observation;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.ByteSizes;
@@ -12,13 +11,6 @@ import sfo.protocol.model.Volume;
 
 /** Renders volumes and the state of their replicas. */
 public final class MirrorTable {
-    /**
-     * Matches the address and name of a mirror's NBD export in a status detail. The name includes the claim and link
-     * IDs.
-     */
-    private static final Pattern EXPORT = Pattern.compile(
-            "((mirroring|last mirrored) to )?(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
-
     /** @param totalBytes the used space plus the space that clients can still use */
     public record Usage(long usedBytes, long totalBytes) {}
 
@@ -142,14 +134,10 @@ public final class MirrorTable {
         return text + detail(state, verbose);
     }
 
-    /** The detail in parentheses, if there is one. Export names appear only if {@code verbose}. */
+    /** The detail in parentheses, if there is one. The link's name appears only if {@code verbose}. */
     static String detail(MirrorState state, boolean verbose) {
-        String detail = verbose
-                ? state.detail()
-                : EXPORT.matcher(state.detail())
-                        .replaceAll("")
-                        .replaceFirst("^[;,: ]+", "")
-                        .strip();
+        String detail =
+                (verbose && !state.link().isEmpty() ? state.explainedToo("link " + state.link()) : state).detail();
         return detail.isEmpty() ? "" : " (" + detail + ")";
     }
 

@@ -33,8 +33,8 @@ class StatusPageTest {
                 sync,
                 Optional.of(NOW.minusSeconds(720)),
                 0,
-                "",
-                "mirroring to 10.78.0.12:7810 " + EXPORT);
+                EXPORT,
+                "");
         Views.GroupView group = new Views.GroupView(
                 G1,
                 active ? Views.GroupState.NORMAL : Views.GroupState.STANDING_BY,

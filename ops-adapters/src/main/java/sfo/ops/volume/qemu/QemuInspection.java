@@ -3,6 +3,7 @@ package sfo.ops.volume.qemu;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.function.Function;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -158,11 +159,12 @@ record QemuInspection(
             String held = "the replica is lost; writes are held until a majority has recorded that";
             return record.in(Sync.BLOCKED, file.lastAlive(record)).state(Role.PRIMARY, Sync.BLOCKED, 0, held);
         }
-        String detail = record.target()
-                .map(target -> (record.sync() == Sync.SOLO ? "last mirrored to " : "mirroring to ") + shown(target))
-                .orElse("the standby has not been connected since this appliance became active");
+        StringJoiner detail = new StringJoiner("; ");
+        if (record.target().isEmpty()) {
+            detail.add("the standby has not been connected since this appliance became active");
+        }
         if (!observer.detail().isEmpty()) {
-            detail = detail + "; " + observer.detail();
+            detail.add(observer.detail());
         }
         long behind = 0;
         Optional<ResyncProgress> resync = Optional.empty();
@@ -173,14 +175,11 @@ record QemuInspection(
                     resync = host.resyncProgress(call);
                 }
             } catch (HostException e) {
-                detail = detail + "; " + e.getMessage();
+                detail.add(e.getMessage());
             }
         }
-        return record.state(Role.PRIMARY, record.sync(), behind, detail).withResync(resync);
-    }
-
-    private static String shown(Target target) {
-        return target.host() + ":" + target.port() + " " + target.export();
+        return record.state(Role.PRIMARY, record.sync(), behind, detail.toString())
+                .withResync(resync);
     }
 
     /**
