@@ -19,7 +19,8 @@ const STEPS = {
 const STEPS_SHOWN = 12;
 const FINDINGS = { SILENT: 'no response', PROVES_NOTHING: 'inconclusive' };
 
-export const titleOf = operation => words(operation.kind.replaceAll('-', ' '));
+// The API's actions on jobs begin with "auto".
+export const titleOf = operation => words(operation.kind.replace(/^dashboard-auto-/, 'dashboard-job-').replaceAll('-', ' '));
 
 export function outcomeOf(operation) {
   const failed = operation.steps.some(step => step.state === 'failed');

@@ -26,7 +26,7 @@ import sfo.protocol.model.Invalid;
 @Command(
         name = "sfo agent",
         description =
-                "Run the agent in the foreground until it receives SIGTERM. Services keep running when the agent stops.",
+                "Run the agent in the foreground until it receives SIGTERM. Servers and mirrors keep running when the agent stops.",
         mixinStandardHelpOptions = true,
         exitCodeList = {
             "0:Stopped cleanly",
