@@ -52,7 +52,8 @@ import sfo.protocol.model.ShellWord;
             "  sfo restore g1 --from backup@vault:/srv/tank --dry-run",
             "  sfo restore g1 --from backup@vault:/srv/tank --list",
             "  sfo restore g1 --from backup@vault:/srv/tank --at 2027-01-31",
-            "  sfo restore g1 --from zfs://root@vault/back/pool --nic a=eno1 --nic b=eno1"
+            "  sfo restore g1 --from zfs://root@vault/back/pool --nic a=eno1 --nic b=eno1",
+            "      --backing pool:a=/dev/sdd --backing pool:b=/dev/sdd"
         })
 final class RestoreCommand extends OnGroup {
 

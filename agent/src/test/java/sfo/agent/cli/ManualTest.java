@@ -72,7 +72,7 @@ class ManualTest {
         assertThat(typed).hasSizeGreaterThan(10).allSatisfy(ManualTest::assertAccepted);
     }
 
-    /** {@code HelpExamplesIT} also runs the examples that need no real host. */
+    /** The long tests also run them, except those that {@code ExampleRun} names. */
     @Test
     void examplesInTheHelpAreParsed() {
         assertThat(HelpExamples.all()).hasSizeGreaterThan(100).allSatisfy(example -> {

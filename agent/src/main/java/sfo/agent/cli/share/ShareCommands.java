@@ -138,7 +138,7 @@ public final class ShareCommands extends CommandGroup {
                 "  sfo share create g1 sales --smb --write @sales --read auditor",
                 "  sfo share create g1 homes --smb --homes --recycle 30",
                 "  sfo share create g1 build --nfs --volume tank --client 10.77.0.0/24 --read-only",
-                "  sfo share create g1 vm --nfs --mount-path /srv/vm --client \"10.0.0.5(rw,no_root_squash)\""
+                "  sfo share create g1 vm --nfs --mount-path /srv/vm --client \"10.0.0.5(rw,all_squash)\""
             })
     static final class Create extends OnShare {
         @Option(
