@@ -94,7 +94,8 @@ record DrbdVerification(
         return drbdadm.status(file.need().volume(), Call.within(COMMAND))
                 .filter(now -> same && now.isPrimary() && now.isEqual())
                 .orElseThrow(() -> new HostException("the mirror of volume " + file.volume
-                        + " was interrupted while the replicas were being compared; see: sfo cdp show " + file.volume));
+                        + " was interrupted while the replicas were being compared; see: sfo volume show "
+                        + file.volume));
     }
 
     @Override

@@ -82,7 +82,7 @@ record QemuGrowth(
         inspection.examine(call);
         MirrorRecord record = file.need();
         if (record.role() != Role.PRIMARY || record.sync() != Sync.REPLICATING) {
-            throw new HostException("its replica is not up to date; see: sfo cdp show " + file.group);
+            throw new HostException("its replica is not up to date; see: sfo volume show " + file.group);
         }
     }
 

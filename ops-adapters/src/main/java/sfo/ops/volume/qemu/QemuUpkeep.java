@@ -226,7 +226,7 @@ record QemuUpkeep(
                         "the mirror of " + file + " on " + appliance
                                 + " still uses a certificate that is valid until " + expiry
                                 + ", and cannot reconnect after that: " + failure.why(),
-                        "run: sfo cdp resync " + file));
+                        "run: sfo volume resync " + file));
     }
 
     /** Needs no lock. */

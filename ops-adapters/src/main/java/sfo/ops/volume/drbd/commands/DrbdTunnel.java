@@ -166,7 +166,7 @@ public final class DrbdTunnel {
         return Optional.of(ReasonCode.DRBD_UNENCRYPTED.warns(
                 "volume " + name + " is mirrored without encryption",
                 lack().map(lack -> self + " needs " + lack + "; then ").orElse("") + "allow UDP port " + volume.port()
-                        + " between the members, and run: sfo cdp encrypt " + name));
+                        + " between the members, and run: sfo volume encrypt " + name));
     }
 
     void remove(Volume volume, Call call) throws HostException {
