@@ -91,6 +91,19 @@ class ManualTest {
     }
 
     @Test
+    void noPageOrMessageSuggestsAFormerCommandName() throws IOException {
+        List<Path> texts = new ArrayList<>(pages());
+        for (String module : PRODUCT_MODULES) {
+            texts.addAll(files(ROOT.resolve(module + "/src/main"), ".java"));
+            texts.addAll(files(ROOT.resolve(module + "/src/main"), ".js"));
+        }
+        Pattern former = Pattern.compile("(sfo (?:cdp|auto) \\w+)");
+        for (Path file : texts) {
+            assertThat(all(former, Files.readString(file))).as("%s", file).isEmpty();
+        }
+    }
+
+    @Test
     void linksLeadToExistingFilesAndHeadings() throws IOException {
         for (Path page : pages()) {
             for (String link : all(LINK, prose(page))) {
