@@ -1,8 +1,9 @@
 package sfo.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * The settings of a group's servers.
@@ -20,7 +21,9 @@ public record ServerSettings(
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean nfs3Locks,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean clientDurability,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unmodified,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> names) {
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> names) {
     /** The plugin with the daemons that announce {@link #names}. A group is served without it. */
     public static final String DISCOVERY_PLUGIN = "Discovery";
 
@@ -37,7 +40,7 @@ public record ServerSettings(
     public static final ServerSettings DEFAULT = new ServerSettings(false, 90, false, false, false, List.of());
 
     public ServerSettings {
-        names = List.copyOf(Objects.requireNonNullElse(names, List.of()));
+        names = List.copyOf(names);
         if (nfsLease < SHORTEST_LEASE || nfsLease > LONGEST_LEASE) {
             throw new Invalid("NFS lease", nfsLease, SHORTEST_LEASE + " to " + LONGEST_LEASE + " seconds");
         }

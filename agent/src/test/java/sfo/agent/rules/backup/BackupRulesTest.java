@@ -160,8 +160,12 @@ class BackupRulesTest {
     void readsGroupsWithAndWithoutOptionalFields() throws BadBackup {
         GroupDefinition plain = Sample.group();
         GroupDefinition changing = plain.towards(new Terms(List.of("w"), Optional.of(new Lease(10))));
-        List<GroupDefinition> groups =
-                List.of(plain, changing, changing.settled(), plain.withTargets(List.of(Sample.target("vm", 1))));
+        List<GroupDefinition> groups = List.of(
+                plain,
+                changing,
+                changing.settled(),
+                plain.withServerSettings(plain.serverSettings().withNfs3Locks(true)),
+                plain.withTargets(List.of(Sample.target("vm", 1))));
         Inventory inventory = new Inventory("a", groups, Map.of("media", new Claim(1, "a", "i")), Map.of());
         String payload = Json.text(inventory);
         assertThat(Json.text(plain)).doesNotContain("targets", "witnesses");
