@@ -2,7 +2,7 @@
 #ifndef SFO_COMMIT_METADATA_H
 #define SFO_COMMIT_METADATA_H
 
-#include "descriptors.h"
+#include "mount-point.h"
 
 #include <linux/btrfs.h>
 #include <linux/magic.h>
@@ -11,40 +11,6 @@
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
-
-static long mount_id(int fd) {
-    struct statx file;
-    bool known = statx(fd, "", AT_EMPTY_PATH, STATX_MNT_ID, &file) == 0 && file.stx_mask & STATX_MNT_ID;
-    return known ? (long) file.stx_mnt_id : -1;
-}
-
-/* Decodes the octal escapes of proc_pid_mountinfo(5) in place. */
-static char *unescape(char *text) {
-    char *to = text;
-    for (const char *from = text; *from; to++) {
-        unsigned code;
-        bool escaped = strnlen(from, 4) == 4 && sscanf(from, "\\%3o", &code) == 1;
-        *to = escaped ? (char) code : *from;
-        from += escaped ? 4 : 1;
-    }
-    *to = '\0';
-    return text;
-}
-
-static int open_mount_point(long mount) {
-    FILE *mounts = fopen("/proc/self/mountinfo", "re");
-    if (!mounts) return -1;
-    int fd = -1;
-    char *line = NULL, *point;
-    for (size_t capacity = 0; fd < 0 && getline(&line, &capacity, mounts) > 0;) {
-        if (atol(line) != mount || sscanf(line, "%*s %*s %*s %*s %ms", &point) != 1) continue;
-        fd = open_as_root(AT_FDCWD, unescape(point), O_RDONLY | O_DIRECTORY);
-        free(point);
-    }
-    free(line);
-    fclose(mounts);
-    return fd;
-}
 
 static int keep_if_on(long mount, int fd) {
     if (fd >= 0 && mount >= 0 && mount_id(fd) == mount) return fd;

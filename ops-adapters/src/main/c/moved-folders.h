@@ -2,27 +2,7 @@
 #ifndef SFO_MOVED_FOLDERS_H
 #define SFO_MOVED_FOLDERS_H
 
-#include "descriptors.h"
-
-#include <stddef.h>
-#include <stdint.h>
-
-enum { FILEID_BTRFS_WITHOUT_PARENT = 0x4d, TOP_OF_SUBVOLUME = 256 };
-
-/* A struct file_handle with the kernel's struct btrfs_fid. */
-struct btrfs_handle {
-    unsigned bytes;
-    int type;
-    uint64_t inode, subvolume;
-    uint32_t generation;
-};
-
-static bool btrfs_handle_of(const char *path, struct btrfs_handle *handle) {
-    int mount;
-    handle->bytes = sizeof *handle - offsetof(struct btrfs_handle, inode);
-    return name_to_handle_at(AT_FDCWD, path, (struct file_handle *) handle, &mount, 0) == 0 &&
-           handle->type == FILEID_BTRFS_WITHOUT_PARENT;
-}
+#include "btrfs-handle.h"
 
 static int open_folder_as_root(struct btrfs_handle *handle) {
     uid_t user = setfsuid(0);
@@ -44,11 +24,11 @@ static bool follow_folder(const char *version, const char *live, const char *sur
     struct btrfs_handle current, old;
     char folder[PATH_MAX];
     strcpy(now, live);
-    if (!btrfs_handle_of(survivor, &current)) return true;
+    if (!btrfs_handle_of(AT_FDCWD, survivor, &current)) return true;
     size_t longer = strlen(version) - strlen(live);
     for (size_t end = strlen(live); end > root_length; end = (char *) memrchr(live, '/', end) - live) {
         *(char *) mempcpy(folder, version, end + longer) = '\0';
-        if (!btrfs_handle_of(folder, &old) || old.inode == TOP_OF_SUBVOLUME) break;
+        if (!btrfs_handle_of(AT_FDCWD, folder, &old) || old.inode == TOP_OF_SUBVOLUME) break;
         old.subvolume = current.subvolume;
         int fd = open_folder_as_root(&old);
         if (fd < 0 && (errno == ESTALE || errno == ENOENT || errno == ENOTDIR)) continue;

@@ -4,6 +4,7 @@ import { h } from './dom.js';
 import { ago, size, utc, words } from './format.js';
 import { pagedList, table } from './list.js';
 import { mountLines } from './mounts.js';
+import { quotaView } from './quotas.js';
 import { ageNotices, jobsOf, retentionOf } from './reports.js';
 import { namesIn, reachView } from './rights.js';
 import { actionsColumn, creationBar, jobButtons, nothingYet, serverNames, shareButtons, targetButtons } from './storage.js';
@@ -34,7 +35,7 @@ function outages(groups) {
 
 export function sharesPage(cluster) {
   const { groups } = cluster;
-  const options = share => Object.entries(share.options).filter(([key]) => !['comment', 'write', 'read', 'audience'].includes(key)).map(([key, value]) => `${key} = ${value}`);
+  const options = share => Object.entries(share.options).filter(([key]) => !['comment', 'write', 'read', 'audience', 'quota'].includes(key)).map(([key, value]) => `${key} = ${value}`);
   return [creationBar('share-create', cluster), serverNames(cluster), h('section.card', {}, outages(groups), pagedList({
     noun: 'shares',
     rows: rowsOf(groups, 'shares'),
@@ -44,7 +45,7 @@ export function sharesPage(cluster) {
       Share: share => [h('strong', {}, share.name), note(share.options.comment)],
       Protocol: share => h('span.tag', {}, share.protocol),
       Group: share => share.group,
-      Directory: share => h('code', {}, `${share.volume}:/${share.path || 'data'}`),
+      Directory: share => [h('code', {}, `${share.volume}:/${share.path || 'data'}`), quotaView(share, groups)],
       Access: share => [`${share.readOnly ? 'Read-only' : 'Read-write'}${share.guest ? ', guests' : ''}`,
         !share.guest && ['write', 'read'].map(key => share.options[key] && note(`${words(key)}: ${namesIn(share.options[key])}`))],
       // Options such as "hosts deny" and "valid users" change who may connect, so all of them are shown.

@@ -3,6 +3,7 @@
 
 import { resource } from './api.js';
 import { h, redraw } from './dom.js';
+import { size } from './format.js';
 import { loaded } from './widgets.js';
 
 /** @typedef {import('./fields.js').Field} Field */
@@ -93,6 +94,10 @@ export function rightsFields(share) {
       name: 'recycle', label: 'Days to keep deleted files', initial: share?.options.recycle ?? '0', required: true, ifChanged: true,
       when: values => kindOf(values) !== 'nfsAudience',
       hint: 'Each user gets a private recycle bin. With 0, deleted files are not kept.', attributes: { inputmode: 'numeric' },
+    },
+    {
+      name: 'quota', label: 'Quota', initial: share?.options.quota ? size(Number(share.options.quota)) : '0', required: true, ifChanged: true,
+      hint: 'Such as 20G, for the share or for each home folder. It needs a btrfs volume. With 0, there is no limit.',
     },
     {
       name: 'audit', label: 'Audit', choices: { 'no-audit': 'Off', audit: 'Record deletions, renames and changes of rights' },

@@ -1,11 +1,12 @@
 /*
  * Preloaded into every ganesha.nfsd. It makes the server obey POSIX ACLs, and hides the agent's directories on a volume.
+ * It also lets the server enter btrfs subvolumes.
  *
  * The server opens files as root, and decides by their mode bits. For a file with an ACL, this library asks the kernel
  * what the client may do, and puts the answer into the mode that the server reads for its decision. The server must
  * therefore cache no attributes; see nfs-server.sh.
  */
-#include "../interpose.h"
+#include "subvolumes.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -119,6 +120,7 @@ bool to_vfs_dirent(char *entries, int offset, void *parsed, off_t position) {
 
 int fstat64(int fd, struct stat64 *file) {
     int result = REAL(fstat64)(fd, file);
+    if (result == 0) merge_subvolume(fd, "", file);
     if (result == 0) apply_acl(fd, file);
     return result;
 }
@@ -126,7 +128,14 @@ int fstat64(int fd, struct stat64 *file) {
 int fstatat64(int directory, const char *name, struct stat64 *file, int flags) {
     if (is_hidden(directory, name)) return errno = EACCES, -1;
     int result = REAL(fstatat64)(directory, name, file, flags);
+    if (result == 0) merge_subvolume(directory, name, file);
     if (result == 0 && !name[0]) apply_acl(directory, file);
+    return result;
+}
+
+int stat64(const char *path, struct stat64 *file) {
+    int result = REAL(stat64)(path, file);
+    if (result == 0) merge_subvolume(AT_FDCWD, path, file);
     return result;
 }
 

@@ -36,6 +36,7 @@ final class ForwardingRoute {
             "share create",
             "share set",
             "share close",
+            "share usage",
             "share reopen",
             "share end-grace",
             "share destroy",

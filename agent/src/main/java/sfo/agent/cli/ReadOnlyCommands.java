@@ -28,6 +28,7 @@ public final class ReadOnlyCommands {
             "version",
             "group show",
             "share list",
+            "share usage",
             "target list",
             "job list",
             "job show",

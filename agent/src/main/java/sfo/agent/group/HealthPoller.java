@@ -16,10 +16,14 @@ import sfo.protocol.model.VolumeProgress;
 /** Runs one group's health checks off the actor's thread, one at a time, so that a stuck check blocks only one thread. */
 final class HealthPoller {
     private static final Duration LIMIT = Duration.ofSeconds(15);
+    /** How often the quotas of a served group are set again. */
+    private static final Duration ENFORCEMENT = Duration.ofSeconds(5);
 
     private final GroupEnvironment around;
     private final Consumer<Input> results;
     private CompletableFuture<List<Fault>> running = CompletableFuture.completedFuture(List.of());
+    private CompletableFuture<?> enforcing = running;
+    private long nextEnforcement = System.nanoTime();
 
     HealthPoller(GroupEnvironment around, Consumer<Input> results) {
         this.around = around;
@@ -30,6 +34,16 @@ final class HealthPoller {
         if (running.isDone()) {
             running = start(request, false);
             var _ = report(request, running);
+        }
+        // btrfs forgets a setting at each mount, and a crash can leave a limit lifted.
+        if (request.term().isPresent() && enforcing.isDone() && System.nanoTime() - nextEnforcement >= 0) {
+            nextEnforcement = System.nanoTime() + ENFORCEMENT.toNanos();
+            enforcing = around.runner()
+                    .waiting(() -> {
+                        around.host().quotas().enforce(request.group());
+                        return request;
+                    })
+                    .toCompletableFuture();
         }
     }
 

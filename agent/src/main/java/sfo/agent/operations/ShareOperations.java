@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.AuditEvent;
+import sfo.protocol.control.QuotaUsage;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.DirectoryContents;
@@ -32,8 +33,8 @@ public interface ShareOperations {
     /** What the share's directory holds. A volume that is not mounted here has no directories. */
     DirectoryContents contents(String group, Share share);
 
-    /** A reason for each user or group that the change adds to a share's rights, and that does not exist. Blocks. */
-    List<Reason> mistypedNames(GroupDefinition before, GroupDefinition after);
+    /** Why this host would refuse the change: for a user or group that does not exist, or for a new quota. Blocks. */
+    List<Reason> obstacles(GroupDefinition before, GroupDefinition after);
 
     CompletionStage<Answer> destroyShare(String group, Share.Protocol protocol, String name, Requests.Operator by);
 
@@ -59,6 +60,12 @@ public interface ShareOperations {
 
     /** Disconnects the SMB clients that have this {@link OpenFile#path} open. */
     CompletionStage<Answer> closeFile(String group, String path, Operator by);
+
+    /** The body lists each {@link QuotaUsage}. Runs on the active appliance. */
+    CompletionStage<Answer> quotaUsage(String group);
+
+    /** The active appliance's {@link #quotaUsage}. Empty if it does not answer within a few seconds. */
+    CompletionStage<List<QuotaUsage>> knownQuotaUsage(String group);
 
     /** How many {@link #clients} the active appliance lists. Empty if it does not answer within a few seconds. */
     CompletionStage<Optional<Integer>> countClients(String group);

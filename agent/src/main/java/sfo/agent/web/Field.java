@@ -25,6 +25,7 @@ enum Field {
     AUDIT,
     SERVER_NAME,
     RECYCLE,
+    QUOTA,
     READ("rights", "user or group", "readers"),
     WRITE("rights", "user or group"),
     GROUPS("Unix group"),
@@ -69,7 +70,7 @@ enum Field {
             case INITIATORS -> repeated("initiator", value);
             case PATH, TO -> List.of("--" + key() + "=" + belowTheRoot(value));
             case SCHEDULE -> List.of("--at=" + value);
-            case VOLUME, START, SIZE, LUN, KEEP, KEEP_DAYS, RECYCLE -> List.of("--" + key() + "=" + value);
+            case VOLUME, START, SIZE, LUN, KEEP, KEEP_DAYS, QUOTA, RECYCLE -> List.of("--" + key() + "=" + value);
         };
     }
 

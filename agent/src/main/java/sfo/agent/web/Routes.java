@@ -52,7 +52,7 @@ public record Routes(
     /** A path segment that the CLI parser cannot mistake for an option or an argument file. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][\\w.-]{0,252}");
     /** The routes that the group's active appliance answers. */
-    private static final Set<String> ON_ACTIVE = Set.of("services 1", "clients 1");
+    private static final Set<String> ON_ACTIVE = Set.of("services 1", "clients 1", "quotas 1");
 
     private static final String SNAPSHOTS = "snapshots 1";
     /**
@@ -74,6 +74,7 @@ public record Routes(
             // Sent to the active appliance, whose release may know only this name of the command.
             Map.entry("services 1", "auto list"),
             Map.entry("clients 1", "clients"),
+            Map.entry("quotas 1", "share usage"),
             Map.entry(SNAPSHOTS, "snapshot list"),
             Map.entry("backups 0", "backup list"),
             Map.entry("backups 3", "backup diff"),

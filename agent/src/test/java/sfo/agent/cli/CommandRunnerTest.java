@@ -860,6 +860,7 @@ class CommandRunnerTest {
             Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
             Map.entry("target resolve", "g1 vm --lun 1 --use restored"),
             Map.entry("share show", "g1 docs"),
+            Map.entry("share usage", "g1"),
             Map.entry("share close", "g1 tank/docs/offer.docx"),
             Map.entry("share reopen", "g1"),
             Map.entry("share end-grace", "g1"),

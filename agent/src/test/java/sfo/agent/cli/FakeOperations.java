@@ -45,6 +45,7 @@ import sfo.protocol.control.ExistingData;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.OpenFile;
 import sfo.protocol.control.Progress;
+import sfo.protocol.control.QuotaUsage;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
@@ -312,7 +313,7 @@ public final class FakeOperations
     }
 
     @Override
-    public List<Reason> mistypedNames(GroupDefinition before, GroupDefinition after) {
+    public List<Reason> obstacles(GroupDefinition before, GroupDefinition after) {
         return List.of();
     }
 
@@ -665,6 +666,18 @@ public final class FakeOperations
                         new AuditEvent(NOW, "alice", "10.77.0.21", AuditEvent.Action.RENAME, "tank/a", "tank/\u009b2J"),
                         new AuditEvent(
                                 NOW, "x\ny", "10.77.0.22", AuditEvent.Action.FAILED_LOGON, "", "NO_SUCH_USER"))));
+    }
+
+    @Override
+    public CompletionStage<Answer> quotaUsage(String group) {
+        return knownQuotaUsage(group).thenApply(usage -> Answer.done("", usage));
+    }
+
+    @Override
+    public CompletionStage<List<QuotaUsage>> knownQuotaUsage(String group) {
+        return CompletableFuture.completedFuture(List.of(
+                new QuotaUsage("homes", "tank", "homes/alice", 19L << 30, 20L << 30, true),
+                new QuotaUsage("homes", "tank", "homes/\u009b2J", 0, 20L << 30, false)));
     }
 
     @Override

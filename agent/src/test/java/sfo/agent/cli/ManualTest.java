@@ -214,7 +214,7 @@ class ManualTest {
     }
 
     /**
-     * The setups in which the manual's examples are tried: a pair, another share, no volume, no group, a witness, a ZFS pool, and a
+     * The setups in which the manual's examples are tried: a pair, another share on btrfs, no volume, no group, a witness, a ZFS pool, and a
      * spare and a unit. Each example must succeed in at least one setup.
      */
     private static Stream<FakeOperations> situations() {
@@ -248,7 +248,10 @@ class ManualTest {
                         "a"));
         FakeOperations withSales = new FakeOperations();
         Share sales = new Share("sales", Share.Protocol.SMB, "tank", "sales", false, false, List.of(), 1, Map.of());
-        withSales.groups.set(0, FakeOperations.view(g1.withShares(List.of(sales)), "a"));
+        Volume btrfs = new Volume(
+                "tank", tank.bytes(), Volume.FileSystem.BTRFS, tank.mode(), tank.onLinkLoss(), tank.port(), Map.of());
+        withSales.groups.set(
+                0, FakeOperations.view(g1.withVolumes(List.of(btrfs)).withShares(List.of(sales)), "a"));
         return Stream.of(new FakeOperations(), withSales, noVolume, noGroup, withWitness, withPool, withSpare);
     }
 

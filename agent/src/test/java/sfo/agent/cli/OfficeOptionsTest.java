@@ -56,12 +56,30 @@ class OfficeOptionsTest {
             --smb --homes --write alice                              | a directory per user
             --nfs --everyone --audit                                 | an SMB share
             --smb --option audit=no                                  | expected yes
+            --smb --quota 20                                         | at least 10M
+            --smb --quota much                                       | such as 20G
+            --smb --option quota=20G                                 | use --quota SIZE
+            --smb --quota 20G                                        | --fs btrfs
             --smb --option homes=no                                  | expected yes
             """)
     void whatCannotWorkIsRefused(String options, String message) {
         assertThat(console.types(agent, "share create g1 new " + options)).isEqualTo(2);
         assertThat(console.err.toString()).contains(message);
         assertThat(agent.asked).isEmpty();
+    }
+
+    @Test
+    void zeroRemovesTheQuota() {
+        assertThat(console.types(agent, "share set g1 docs --smb --quota 0")).isZero();
+        assertThat(((Requests.ShareChange) agent.asked.getFirst()).options()).containsOnly(entry("quota", ""));
+    }
+
+    @Test
+    void usageIsListedWithoutControlCharacters() {
+        assertThat(console.types(agent, "share usage g1")).isZero();
+        assertThat(console.out.toString())
+                .containsPattern("homes +tank/homes/alice +19G \\(95%\\) +20G")
+                .containsPattern("tank/homes/\\?2J +not limited");
     }
 
     @Test

@@ -114,6 +114,11 @@ public final class Bench implements Callable<Integer> {
     private boolean btrfs;
 
     @Option(
+            names = "--quotas",
+            description = "for --clients: compare btrfs without and with quotas, instead of the two durability modes")
+    private boolean quotas;
+
+    @Option(
             names = "--workloads",
             paramLabel = "REGEX",
             description = "for --clients: only those whose names match, such as 'smb create'")
@@ -246,6 +251,9 @@ public final class Bench implements Callable<Integer> {
         if (btrfs && !clients) {
             return Optional.of("--btrfs: expected together with --clients");
         }
+        if (quotas && (!clients || btrfs)) {
+            return Optional.of("--quotas: expected together with --clients, and without --btrfs");
+        }
         if (tunnel && !pacemaker.contains(Comparison.Part.workloads)) {
             return Optional.of("--tunnel: expected together with --pacemaker workloads");
         }
@@ -343,7 +351,7 @@ public final class Bench implements Callable<Integer> {
         return new ClientBenchmark(
                 bench,
                 engine.orElse(Engine.BUILTIN),
-                btrfs ? ClientStacks.FILE_SYSTEMS : ClientStacks.MODES,
+                quotas ? ClientStacks.QUOTAS : btrfs ? ClientStacks.FILE_SYSTEMS : ClientStacks.MODES,
                 workloads.orElse(Pattern.compile("")));
     }
 

@@ -18,6 +18,8 @@ import sfo.testing.SimulatedDisk;
 final class ClientBenchmark {
     private static final List<String> SIDES = List.of("active", "standby");
 
+    private static final int SNAPSHOTS = 14;
+
     /** A script that runs sync and prints its duration in microseconds. */
     private static final String TIMED_SYNC =
             "start=${EPOCHREALTIME/[.,]}; sync -f $0; echo $((${EPOCHREALTIME/[.,]} - start))";
@@ -80,6 +82,16 @@ final class ClientBenchmark {
                 .sh(
                         "cd %s; for d in smb nfs; do mkdir $d/list; seq -f $d/list/%%g.txt %s | xargs touch; done; sync -f ."
                                 .formatted(stack.root(), listedFiles));
+        if (comparesQuotas() && groups.contains(stack.name())) {
+            // Counting the usage takes longer when snapshots share the files.
+            for (int snapshot = 0; snapshot < SNAPSHOTS; snapshot++) {
+                cluster.home().sfo.must("snapshot create " + stack.name() + "/tank s" + snapshot);
+            }
+        }
+    }
+
+    private boolean comparesQuotas() {
+        return groups.equals(ClientStacks.QUOTAS);
     }
 
     /**
@@ -135,21 +147,23 @@ final class ClientBenchmark {
     }
 
     private void print(List<Stack> stacks) {
-        System.out.println("Medians of " + bench.runs + " rounds: time, ratio to the plain servers,"
-                + " [flushes per operation, active + standby]");
+        Stack baseline = stacks.get(comparesQuotas() ? 1 : 0);
+        System.out.println("Medians of " + bench.runs + " rounds: time, ratio to "
+                + (comparesQuotas() ? baseline.name() : "the plain servers")
+                + ", [flushes per operation, active + standby]");
         for (ClientWorkload workload : selected.stream().flatMap(List::stream).toList()) {
             System.out.printf("%-37s", workload);
-            stacks.forEach(stack -> System.out.print(" | " + cell(workload, stack, stacks.get(0))));
+            stacks.forEach(stack -> System.out.print(" | " + cell(workload, stack, baseline)));
             System.out.println();
         }
     }
 
-    private String cell(ClientWorkload workload, Stack stack, Stack plain) {
+    private String cell(ClientWorkload workload, Stack stack, Stack baseline) {
         Figure time = bench.figure(timeFigure(workload, stack));
         StringBuilder cell = new StringBuilder(String.format(Locale.ROOT, "%s %4.0f ms", stack.name(), time.median()));
-        if (!stack.equals(plain)) {
+        if (!stack.equals(baseline)) {
             cell.append(String.format(
-                    Locale.ROOT, " %5.2fx", time.medianRatioTo(bench.figure(timeFigure(workload, plain)))));
+                    Locale.ROOT, " %5.2fx", time.medianRatioTo(bench.figure(timeFigure(workload, baseline)))));
         }
         List<String> flushes = new ArrayList<>();
         for (int side = 0; side < stack.drives().size(); side++) {

@@ -186,12 +186,17 @@ class DashboardStorageIT extends Scenario {
 
     private void givesUsersAHomeFolderAndClosesAFile() throws IOException {
         visit("shares", SHARE);
-        submit("[data-action=share-create]", "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30");
-        confirm("--homes --recycle=30", "");
+        submit(
+                "[data-action=share-create]",
+                "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30" + TAB + "20M");
+        confirm("--homes --recycle=30 --quota=20M", "");
         StockClients clients = StockClients.of(cluster);
         assertThat(clients.smbError(
                         "bert", "put /etc/hosts f; del f; get .recycle/bert/f /dev/null", "-Ubert%" + PASSWORD))
                 .isEmpty();
+
+        browser.awaitText(".page", "homes/bert: ", " of 20 MiB used");
+        photograph("quota");
 
         cluster.closeAtEnd(clients.holdOpen("bert", ".recycle/bert/f", "-Ubert%" + PASSWORD)::destroy);
         visit("clients", "bert");

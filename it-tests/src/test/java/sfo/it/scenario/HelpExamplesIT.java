@@ -69,7 +69,7 @@ class HelpExamplesIT extends Scenario {
         write("etc/exports.d/more.exports", "/srv/two 10.77.0.0/24(rw)\n");
         examples.standIn("*.exports", "more.exports");
         a.sfo.must("share create g1 docs --nfs --client 10.77.0.0/24");
-        examples.run(a, "share create", "share import", "share list", "share show", "share set");
+        examples.run(a, "share create", "share import", "share list", "share show", "share usage", "share set");
         examples.run(a, "share close", "share reopen", "share end-grace", "clients", "audit");
     }
 

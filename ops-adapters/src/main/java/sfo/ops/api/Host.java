@@ -167,6 +167,10 @@ public interface Host {
                 .toList();
     }
 
+    default Quotas quotas() {
+        return Quotas.NONE;
+    }
+
     /** The drill runner; empty if this host cannot copy a replica, as is the case for an embedded host. */
     default Optional<Drills> drills() {
         return Optional.empty();

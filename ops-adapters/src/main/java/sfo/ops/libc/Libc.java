@@ -115,6 +115,8 @@ public final class Libc {
 
     public static native int connect(int fd, byte[] address, int length) throws LastErrorException;
 
+    public static native String strerror(int errno);
+
     /** A message for each errno that the agent expects. */
     public static String words(LastErrorException e) {
         return switch (e.getErrorCode()) {

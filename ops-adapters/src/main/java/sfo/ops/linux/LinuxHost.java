@@ -25,6 +25,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
+import sfo.ops.api.Quotas;
 import sfo.ops.api.Restores;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.SiteCopies;
@@ -102,6 +103,7 @@ import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.qemu.daemon.FrontEndNeeds;
+import sfo.ops.volume.quota.BtrfsQuotas;
 import sfo.ops.volume.sendreceive.SnapshotMirror;
 import sfo.ops.volume.shared.SharedDisk;
 import sfo.protocol.control.AuditEvent;
@@ -150,6 +152,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
     private final DomainMember domains;
     private final UserAccounts users;
     private final LunFiles lunFiles;
+    private final Quotas quotas;
     private final VolumeServices services;
     private final HostSnapshots volumeSnapshots;
     private final SiteCopies siteCopies;
@@ -257,6 +260,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
                                 server -> !server.portals().isEmpty(), kernelIscsi, new IscsiServerAdapter(servers)),
                         new AnsweringTargetsAdapter(this::mountPoint)));
         lunFiles = new AllocatedFiles(exec, this::mountPoint);
+        quotas = new BtrfsQuotas(exec, servers, this::mountPoint);
         MountedVolumes mounted = new MountedVolumes(exec, this::mountPoint, mirror::snapshots);
         volumeSnapshots = new HostSnapshots(
                 settings.appliance(),
@@ -395,6 +399,11 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
     @Override
     public LunFiles lunFiles() {
         return lunFiles;
+    }
+
+    @Override
+    public Quotas quotas() {
+        return quotas;
     }
 
     @Override
@@ -559,6 +568,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         found.addAll(network.bridgeFaults(group, settings.appliance()));
         found.addAll(restores.report(group, offline.report(group, mounts(group))));
         found.addAll(lunFiles.keepReserved(group, call));
+        found.addAll(quotas.findings(group));
         found.addAll(NfsFindings.ofServer(servers, group.name()));
         found.addAll(new ServerFindings(servers).edits(group.name()));
         group.domain()

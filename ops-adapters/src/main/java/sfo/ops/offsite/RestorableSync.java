@@ -142,6 +142,7 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
         if (!service.copiesSecrets()) {
             volume.edit(
                     name,
+                    List.of(),
                     root -> {
                         for (String directory : StateSecrets.CONFIDENTIAL) {
                             RunFiles.delete(root.resolve(directory));

@@ -171,6 +171,11 @@ public record RsyncCopy(Exec exec, Destination at) {
 
     /** Downloads the data with its owners, ACLs, extended attributes, hard links and holes. */
     public void download(Path into, List<String> more, Call call) throws HostException {
+        download(List.of(), into, more, call);
+    }
+
+    /** @param merged further trees on the same host. A directory that is in several gets the attributes of this copy's */
+    public void download(List<Destination> merged, Path into, List<String> more, Call call) throws HostException {
         List<String> options = new ArrayList<>(ONLY_DATA);
         options.addAll(List.of("--sparse", "--no-one-file-system"));
         options.addAll(more);
@@ -179,7 +184,10 @@ public record RsyncCopy(Exec exec, Destination at) {
             options.addAll(List.of("--fake-super", "--remote-option=--super"));
         }
         options.addAll(ownerOptions(call));
-        Exec.Output output = new Rsync(exec, at, true).withoutFsync().attempt(from(options, into + "/"), "", call);
+        List<String> arguments = new ArrayList<>(from(options));
+        merged.forEach(tree -> arguments.add(tree.text() + "/"));
+        arguments.add(into + "/");
+        Exec.Output output = new Rsync(exec, at, true).withoutFsync().attempt(arguments, "", call);
         if (!output.ok()) {
             throw Rsync.failure("rsync", output);
         }

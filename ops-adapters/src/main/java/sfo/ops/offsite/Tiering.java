@@ -25,6 +25,7 @@ import sfo.ops.path.Held;
 import sfo.ops.snapshot.VolumeGuard;
 import sfo.ops.snapshot.files.Removal;
 import sfo.ops.snapshot.files.Tree;
+import sfo.ops.volume.quota.VolumeLimits;
 import sfo.ops.volume.snapshot.Place;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
@@ -124,8 +125,11 @@ public record Tiering(Exec exec, Place place, VolumeGuard guard, Copying copying
         Path root = place.root(group, service.volume());
         Path directory = Tree.TOP.resolve(directory(root, service));
         return Io.TYPED.get("cannot move the files of " + service.name(), () -> {
-            List<Seen> moved =
-                    guard.confined(group, service.volume(), call, live -> move(live, directory, service, files, call));
+            List<Seen> moved = guard.confined(
+                    group,
+                    service.volume(),
+                    call,
+                    live -> move(new VolumeLimits(root), live, directory, service, files, call));
             for (Path replica : sides.subList(1, sides.size())) {
                 for (Seen file : moved) {
                     Files.deleteIfExists(new Tree(replica).at(directory.resolve(file.path())));
@@ -135,7 +139,8 @@ public record Tiering(Exec exec, Place place, VolumeGuard guard, Copying copying
         });
     }
 
-    private List<Seen> move(Tree live, Path directory, AutoService service, List<Seen> files, Call call)
+    private List<Seen> move(
+            VolumeLimits limits, Tree live, Path directory, AutoService service, List<Seen> files, Call call)
             throws IOException, HostException {
         try (Removal removal = new Removal(live)) {
             // A file must be closed before it is copied too, because writes to a mapping need not change its times.
@@ -148,22 +153,34 @@ public record Tiering(Exec exec, Place place, VolumeGuard guard, Copying copying
             }
             Set<String> stored = new Archive(exec, Destination.parse(service.destination()), place.keepsOwners())
                     .store(live.at(directory), List.copyOf(closed.keySet()), call);
-            try {
-                Set<String> parents = new TreeSet<>();
-                for (Map.Entry<Seen, Removal.Version> file : closed.entrySet()) {
-                    Path path = directory.resolve(file.getKey().path());
-                    if (stored.contains(file.getKey().path()) && removal.withdraw(path, file.getValue())) {
-                        parents.add(live.at(Tree.parent(path)).toString());
-                    }
+            closed.keySet().removeIf(file -> !stored.contains(file.path()));
+            // Moving a file out of the clients' reach needs room in its quota.
+            Set<Path> deleted = limits.without(
+                    closed.keySet().stream()
+                            .map(file -> directory.resolve(file.path()))
+                            .toList(),
+                    () -> remove(removal, live, directory, closed, call));
+            return files.stream()
+                    .filter(file -> deleted.contains(directory.resolve(file.path())))
+                    .toList();
+        }
+    }
+
+    /** Deletes the files that are still closed and of these versions, and returns their paths. */
+    private Set<Path> remove(Removal removal, Tree live, Path directory, Map<Seen, Removal.Version> files, Call call)
+            throws IOException, HostException {
+        try {
+            Set<String> parents = new TreeSet<>();
+            for (Map.Entry<Seen, Removal.Version> file : files.entrySet()) {
+                Path path = directory.resolve(file.getKey().path());
+                if (removal.withdraw(path, file.getValue())) {
+                    parents.add(live.at(Tree.parent(path)).toString());
                 }
-                flush(parents, call);
-                Set<Path> deleted = removal.discard();
-                return files.stream()
-                        .filter(file -> deleted.contains(directory.resolve(file.path())))
-                        .toList();
-            } finally {
-                removal.putBack();
             }
+            flush(parents, call);
+            return removal.discard();
+        } finally {
+            removal.putBack();
         }
     }
 

@@ -35,6 +35,7 @@ record UnreadableFiles(SnapshotVolume volume, String snapshot, Cancellation canc
                 .toList();
         volume.edit(
                 snapshot,
+                files,
                 any -> {
                     for (Path file : files) {
                         RunFiles.delete(file);

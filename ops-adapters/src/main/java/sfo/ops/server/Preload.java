@@ -23,6 +23,8 @@ public enum Preload {
     LINUX_HANDLES("linux-handles.so"),
     WHOLE_LISTINGS("whole-listings.so"),
     GUARD_SHARES("guard-shares.so"),
+    KEEP_DELETED("keep-deleted.so"),
+    SHOW_QUOTAS("show-quotas.so"),
     ABSENT_CONTROLLER("absent-controller.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
     GANESHA_RECOVERY("ganesha-recovery.so"),

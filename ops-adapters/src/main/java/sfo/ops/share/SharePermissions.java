@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.quota.VolumeLimits;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
@@ -54,8 +55,13 @@ public record SharePermissions(String group, Function<String, Path> mountPoints,
         for (Permissions.Directory directory : directories) {
             Share share = directory.share();
             try {
-                rights(directory, ids).apply(mount(share), repeatRights(share)).ifPresent(warnings::add);
-            } catch (HostException e) {
+                // Even a change of mode needs room in a quota.
+                new VolumeLimits(mount(share))
+                        .without(
+                                List.of(Path.of("/", share.directory()).normalize()),
+                                () -> rights(directory, ids).apply(mount(share), repeatRights(share)))
+                        .ifPresent(warnings::add);
+            } catch (IOException | HostException e) {
                 warnings.add(ReasonCode.RIGHTS_NOT_APPLIED.warns(
                         "share " + share.name() + ": " + e.getMessage(),
                         "remove the cause, and run: " + repeatRights(share)));

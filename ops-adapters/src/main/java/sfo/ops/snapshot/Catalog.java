@@ -19,6 +19,7 @@ import sfo.ops.snapshot.files.SavedLinks;
 import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.fs.SnapshotMounts;
+import sfo.ops.volume.quota.VolumeLimits;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapServices;
 import sfo.ops.volume.snapshot.Snapshots;
@@ -90,7 +91,7 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
         }
         List<Path> placed = withLiveView(call, live -> {
             try (HoldingArea area = new HoldingArea(live)) {
-                return area.putBack();
+                return new VolumeLimits(root()).without(HoldingArea.nested(root()), area::putBack);
             }
         });
         access.flush(group, volume, call);

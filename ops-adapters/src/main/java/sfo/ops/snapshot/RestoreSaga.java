@@ -15,11 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Tree;
 import sfo.ops.snapshot.files.TreeCopy;
+import sfo.ops.volume.quota.VolumeLimits;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -199,7 +201,12 @@ record RestoreSaga(
         Consumer<String> running = detail ->
                 progress.accept(new Progress(state.id(), state.stepId(), title, "running", millisSince(began), detail));
         running.accept("");
-        Faults.Act<String> act = () -> perform(state, steps(state, running), saved(state, resumed));
+        // The restored files may exceed a quota, and putting them in place needs room in it too.
+        VolumeLimits limits = new VolumeLimits(catalog.root());
+        List<Path> destination = List.of(Tree.named(state.request().to()));
+        Faults.Act<String> act = () -> Io.TYPED.get(
+                "cannot lift the quotas",
+                () -> limits.without(destination, () -> perform(state, steps(state, running), saved(state, resumed))));
         String error;
         try {
             error = faults.isPresent()

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
@@ -33,6 +35,7 @@ import sfo.ops.snapshot.files.Tree;
 import sfo.ops.snapshot.files.TreeCopy;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.SnapshotMounts;
+import sfo.ops.volume.quota.VolumeLimits;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Lun;
@@ -90,8 +93,22 @@ record RestoreSteps(
         return Tree.named(request.to());
     }
 
-    private TreeCopy copier() {
-        return new TreeCopy(exec, catalog.place().keepsOwners(), call);
+    private TreeCopy copier() throws HostException {
+        return copier(Optional::of);
+    }
+
+    /** @param destination where a path of the copy's target ends up on the volume, if it does */
+    private TreeCopy copier(Function<Path, Optional<Path>> destination) throws HostException {
+        Predicate<Path> limited = new VolumeLimits(catalog.root()).limitedFolders();
+        return new TreeCopy(
+                exec,
+                catalog.place().keepsOwners(),
+                path -> destination
+                        .apply(path)
+                        .map(Tree.TOP::relativize)
+                        .filter(limited)
+                        .isPresent(),
+                call);
     }
 
     private Set<Path> resources(String prefix) throws HostException {
@@ -423,10 +440,17 @@ record RestoreSteps(
     /** Copies the data to a staging directory that clients cannot see. Used if the restore replaces one file or nothing. */
     void stage(String snapshot) throws IOException, HostException {
         withViews(snapshot, (source, live) -> {
+            // A parent that has a quota becomes a subvolume, and the copy must be staged in that.
+            if (Tree.ancestors(to()).stream().anyMatch(copier().limited())) {
+                copier().createParents(source, live, to());
+            }
             Path staging = staging(live);
             Tree.delete(staging, cancellation);
             try (Held directory = holdStaging(live)) {
-                copier().apply(
+                copier(staged -> Optional.of(staged)
+                                .filter(each -> each.startsWith(path()))
+                                .map(each -> to().resolve(path().relativize(each))))
+                        .apply(
                                 toStaging(source, directory.path().resolve(".")),
                                 Optional.empty(),
                                 (version, overwritten) -> true);

@@ -1,8 +1,9 @@
 #!/bin/sh
-# user-folder.sh home USER PARENT
+# user-folder.sh home USER PARENT [LIMITED [bin ...]]
 # user-folder.sh bin USER SHARE SHARED OWN [AGE]
 # Samba runs this as root before a client uses a share. It creates the user's private home folder PARENT/USER, or recycle
 # bin SHARE/SHARED/OWN. Files that have been in any bin for AGE, such as "30 days", are deleted.
+# LIMITED is empty, or PARENT's path in its volume. A home folder is then a subvolume with the limit that VolumeLimits.java recorded.
 #
 # Clients can rename and link these folders meanwhile. So no link is followed, and no owner or mode is ever changed.
 set -eu
@@ -22,23 +23,50 @@ require_name() {
 
 exists() { [ -e "./$1" ] || [ -L "./$1" ]; }
 
+as_user() {
+    setpriv --reuid "$uid" --regid "$(id -g -- "$user")" --clear-groups \
+        --inh-caps +dac_override --ambient-caps +dac_override "$@"
+}
+
+# Without a bin, nobody could delete anything from a folder whose quota is used up. See make_room in keep-deleted.c.
+with_room() {
+    "$@" && return
+    limits=$(btrfs qgroup show -rf --raw . | awk '$1 ~ /^0\// && $4 != "none" { print $2, $4 }')
+    [ -n "$limits" ]
+    subvolume=0/$(btrfs inspect-internal rootid .)
+    btrfs qgroup limit $((${limits% *} + 1048576)) "$subvolume" .
+    "$@" && status=0 || status=$?
+    btrfs qgroup limit "${limits#* }" "$subvolume" .
+    return "$status"
+}
+
 create_private() {
     require_name "$1"
-    exists "$1" || setpriv --reuid "$uid" --regid "$(id -g -- "$user")" --clear-groups \
-        --inh-caps +dac_override --ambient-caps +dac_override mkdir -m 700 "./$1"
+    exists "$1" || with_room as_user mkdir -m 700 "./$1"
+}
+
+# If this is interrupted, or the limit is not recorded yet, the agent sets it within seconds.
+create_limited() {
+    require_name "$1"
+    exists "$1" && return
+    limit=$(directory=$2 awk '$0 == $1 " each " ENVIRON["directory"] { print $1 }' "${PWD%/"$2"}/.sfo/quotas") || :
+    (umask 077 && as_user btrfs subvolume create "./$1")
+    enter "$1"
+    btrfs qgroup limit "${limit:-none}" .
+    btrfs filesystem sync .
 }
 
 # Whoever else owns a bin could read what others delete, or close it so that Samba deletes their files for good.
 set_aside_unless_of() {
     require_name "$2"
     if exists "$2" && [ "$(stat -c '%u %F' "./$2")" != "$1 directory" ]; then
-        mv -nT "./$2" "./$2.before-$(date -u +%Y-%m-%dT%H%M%S.%N)"
+        with_room mv -nT "./$2" "./$2.before-$(date -u +%Y-%m-%dT%H%M%S.%N)"
     fi
 }
 
 enter() {
     require_name "$1"
-    exists "$1" || mkdir "./$1"
+    exists "$1" || with_room mkdir "./$1"
     expected=$PWD/$1
     cd -P "./$1"
     [ "$PWD" = "$expected" ]
@@ -57,8 +85,10 @@ export LC_ALL=C
 exec 9>/run/user-folder.lock
 flock 9
 if [ "$kind" = home ]; then
-    create_private "$name"
-    exit
+    if [ -n "${4-}" ]; then create_limited "$name" "$4"; else create_private "$name"; fi
+    [ $# -gt 4 ] || exit 0
+    shift 4
+    exec /bin/sh "$0" "$@"
 fi
 
 rest=$4

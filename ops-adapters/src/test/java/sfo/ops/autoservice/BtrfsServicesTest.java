@@ -16,12 +16,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 import sfo.ops.offsite.Copying;
+import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.MountedVolumes;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
+import sfo.protocol.model.Destination;
 import sfo.testing.HostTest;
 
 /** A real btrfs, on a loop device. */
@@ -158,7 +161,7 @@ class BtrfsServicesTest extends Sandbox {
     }
 
     @Test
-    void snapshotIncludesNestedSubvolumesAndAStreamNamesThem() throws Exception {
+    void snapshotIncludesNestedSubvolumesAndAStreamNamesThoseThatAreNestedTwice() throws Exception {
         List<String> files = nestedFiles();
         Files.createDirectory(mount.resolve(".snapshots"));
         run("btrfs", "subvolume", "create", mount + "/.snapshots/.unfinished");
@@ -169,13 +172,96 @@ class BtrfsServicesTest extends Sandbox {
             assertThat(copy).hasContent("x");
             assertThatThrownBy(() -> Files.delete(copy)).hasMessageContaining("Read-only");
         }
-        String names = "data/a [1], data/a [1]/deep, luns.";
+        String names = ": data/a [1]. Nothing was sent";
         assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining(names);
         assertThatThrownBy(() -> host.send(GROUP, sync, "s1", Optional.empty(), call()))
                 .hasMessageContaining(names);
         host.removeSnapshot(GROUP, sync, "s1", call());
         assertThat(mount.resolve(".snapshots")).isEmptyDirectory();
         files.forEach(file -> assertThat(mount.resolve(file)).exists());
+    }
+
+    private void createFullHomes(int count) {
+        sh("""
+                cd tank; btrfs quota enable .; mkdir homes
+                for n in $(seq $0); do btrfs subvolume create homes/u$n; echo $n >homes/u$n/f; done
+                btrfs filesystem sync .
+                for home in homes/*; do btrfs qgroup limit 4K $home; done
+                """, count);
+    }
+
+    @Test
+    void fortyFullHomeFoldersAreSnapshottedAndRemovedByAFewProcessesAndCommits() throws Exception {
+        createFullHomes(40);
+        List<List<String>> commands = new ArrayList<>();
+        BtrfsVolume volume = new BtrfsVolume(
+                new Exec(argv -> {
+                    commands.add(argv);
+                    return argv;
+                }),
+                mount);
+
+        volume.take("s1", call());
+        assertThat(sh("btrfs subvolume list -rc tank | cut -d' ' -f6 | sort -u").lines())
+                .as("the commits in which the parts were taken")
+                .hasSizeLessThan(15);
+        assertThat(sh("cat tank/.snapshots/s1/homes/*/f").lines()).hasSize(40);
+        assertThat(sh("btrfs subvolume list -r tank").lines()).hasSize(41);
+        assertThat(volume.names(call())).containsExactly("s1");
+        volume.remove("s1", call());
+
+        assertThat(mount.resolve(".snapshots")).isEmptyDirectory();
+        assertThat(commands).hasSizeLessThan(25);
+    }
+
+    @Test
+    void aSubvolumeThatAppearsDuringASnapshotIsInIt() throws Exception {
+        BtrfsVolume volume = new BtrfsVolume(
+                new Exec(argv -> {
+                    if (argv.contains("-r") && !Files.exists(mount.resolve("new"))) {
+                        sh("btrfs subvolume create tank/new; echo x >tank/new/f");
+                    }
+                    return argv;
+                }),
+                mount);
+
+        volume.take("s1", call());
+
+        assertThat(mount.resolve(".snapshots/s1/new/f")).hasContent("x");
+    }
+
+    @Test
+    void subvolumesAreSentIncrementallyAndFollowTheirSnapshot() throws Exception {
+        createFullHomes(2);
+        Path there = mountNew("back", "btrfs", 128);
+        Destination to = Destination.parse("btrfs://" + there);
+        BtrfsVolume volume = new BtrfsVolume(EXEC, mount);
+        for (String name : List.of("s1", "s2")) {
+            sh("btrfs subvolume create tank/homes/new-$0", name);
+            volume.take(name, call());
+            volume.send(name, Optional.of("s1").filter(base -> !base.equals(name)), to, call());
+        }
+
+        assertThat(volume.sent(to, call())).containsExactly("s1", "s2");
+        assertThat(there.resolve("s2.nested/homes/u2/f")).hasContent("2");
+        assertThat(sh("btrfs subvolume show back/s1.nested/homes/u2")).contains("s2.nested/homes/u2");
+        volume.removeSent("s1", to, call());
+        volume.setAside(List.of("s2"), to, call());
+        assertThat(sh("ls back").lines()).containsExactly("s2.earlier", "s2.earlier.nested");
+    }
+
+    @Test
+    void tierMovesFilesOutOfAFullHomeFolder() throws Exception {
+        createFullHomes(1);
+        sh("mkdir there tank/.sfo; echo '4096 each homes' >tank/.sfo/quotas");
+        AutoService tier = Services.let(
+                host.adapter(), Services.of(Kind.TIER, "", dir + "/there", false, new Selection("", 0, 1)));
+
+        host.move(GROUP, tier, host.candidates(GROUP, tier, file -> true, 10, call()), call());
+
+        assertThat(dir.resolve("there/homes/u1/f")).hasContent("1");
+        assertThat(mount.resolve("homes/u1")).isEmptyDirectory();
+        assertThat(sh("btrfs qgroup show -rf --raw tank/homes/u1")).contains(" 4096 ");
     }
 
     @Test

@@ -26,6 +26,59 @@ class BtrfsRestoreTest extends RestoreContract {
         assertThat(onVolume("cat data/home/{file,copy}")).isEqualTo("old\nold\n");
     }
 
+    private void createHomeWithQuota() {
+        onVolume("""
+                btrfs quota enable .; echo '10485760 each data/homes' >.sfo/quotas
+                mkdir data/homes; btrfs subvolume create data/homes/ann; chmod 750 data/homes/ann
+                head -c 12M /dev/urandom >data/homes/ann/large; echo old >data/homes/ann/small
+                sync -f .; btrfs qgroup limit 10M data/homes/ann""");
+    }
+
+    private void assertHomeIsLimited() {
+        assertThat(onVolume("stat -c '%i %a' data/homes/ann; btrfs qgroup show -rf --raw data/homes/ann"))
+                .contains("256 750", " 10485760 ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/data/homes", "/data/homes/ann", "/data/homes/ann/small"})
+    void aDeletedHomeFolderReturnsWithItsQuota(String path) throws Exception {
+        createHomeWithQuota();
+        snapshot();
+        onVolume("btrfs subvolume delete data/homes/ann; rmdir data/homes");
+
+        restore(path);
+
+        assertThat(onVolume("cat data/homes/ann/small")).isEqualTo("old\n");
+        assertHomeIsLimited();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/data/homes/ann", "/data/homes/ann/small"})
+    void aFolderThatExceedsItsQuotaIsRestored(String path) throws Exception {
+        createHomeWithQuota();
+        snapshot();
+        onVolume("cd data/homes/ann; btrfs qgroup limit none .; echo new >small; sync -f .; btrfs qgroup limit 10M .");
+
+        restore(path);
+
+        assertThat(onVolume("cd data/homes/ann; ls -A; cat small")).isEqualTo("large\nsmall\nold\n");
+        assertHomeIsLimited();
+    }
+
+    @Test
+    void aRestoreRemovesALaterHomeFolderAndCopiesOneElsewhereAsADirectory() throws Exception {
+        createHomeWithQuota();
+        snapshot();
+        onVolume("btrfs subvolume create data/homes/bob; echo his >data/homes/bob/f");
+
+        restore("/");
+        restore(request(SNAPSHOT, "/data/homes/ann", "/other/ann", false));
+
+        assertThat(onVolume("ls data/homes; stat -c %i other/ann").lines())
+                .startsWith("ann")
+                .doesNotContain("bob", "256");
+    }
+
     @Test
     void tieringPutsBackAFileOfANestedSubvolume() throws Exception {
         onVolume("btrfs subvolume create data/home; echo old | tee data/home/{idle,busy}");

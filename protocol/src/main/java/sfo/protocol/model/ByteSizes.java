@@ -1,10 +1,17 @@
 package sfo.protocol.model;
 
+import java.util.List;
 import java.util.Locale;
 
 /** Sizes in messages. */
 public final class ByteSizes {
     private ByteSizes() {}
+
+    /** Formats a size in the largest unit that divides it, so that it can be typed. */
+    public static String exact(long bytes) {
+        int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
+        return (bytes >> (10 * unit)) + List.of("", "K", "M", "G", "T").get(unit);
+    }
 
     /** Formats a size in powers of 1024, such as {@code 100G} or {@code 1.5T}. */
     public static String format(long bytes) {

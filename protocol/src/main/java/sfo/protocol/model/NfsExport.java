@@ -29,8 +29,8 @@ public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3P
 
     public static final String NO_PATH = "none";
 
-    /** The options that this class decodes. They are not passed to a server. */
-    public static final Set<String> OPTIONS = Set.of(RULES, MOUNT_PATH, MOUNT_PATH_V4);
+    /** Our own options, which are not passed to a server. */
+    public static final Set<String> OPTIONS = Set.of(RULES, MOUNT_PATH, MOUNT_PATH_V4, Quota.OPTION);
 
     /** The share options, besides {@link #OPTIONS}, that the kernel's NFS server supports. */
     public static final List<String> KERNEL_OPTIONS =

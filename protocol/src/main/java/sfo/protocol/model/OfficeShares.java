@@ -14,7 +14,7 @@ public final class OfficeShares {
     /** With the value {@code yes}, deletions, renames and changes of rights are recorded. */
     public static final String AUDIT = "audit";
 
-    public static final List<String> OPTIONS = List.of(AUDIT, HOMES, RECYCLE);
+    public static final List<String> OPTIONS = List.of(AUDIT, HOMES, Quota.OPTION, RECYCLE);
 
     /** The last component of the path of a share with {@link #HOMES}. No client can choose its value. */
     public static final String ACCOUNT = "%u";
@@ -52,7 +52,10 @@ public final class OfficeShares {
 
     /** @throws Invalid if one of these options has a wrong value, or cannot work on this share */
     public static void check(Share share) {
-        if (share.protocol() == Share.Protocol.NFS && usesAny(share)) {
+        if (share.protocol() == Share.Protocol.NFS
+                && OPTIONS.stream()
+                        .anyMatch(key ->
+                                !key.equals(Quota.OPTION) && share.options().containsKey(key))) {
             throw new Invalid(
                     "share", share.name(), "an SMB share, because NFS exports have no --homes, --recycle or --audit");
         }

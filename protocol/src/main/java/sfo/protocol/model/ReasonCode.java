@@ -351,6 +351,31 @@ public enum ReasonCode {
             "Writes to a LUN need free space: its file is sparse or copy-on-write, or snapshots hold its blocks",
             "Follow the hint, which rewrites the file or makes room on the volume",
             Weight.WARNS),
+    QUOTA_NEARLY_FULL(
+            Area.STORAGE,
+            "A share or a home folder uses at least 90% of its [quota](../shares/quotas.md)",
+            "Delete files, also from the recycle bin, or raise the quota",
+            Weight.WARNS),
+    QUOTA_NOT_ENFORCED(
+            Area.STORAGE,
+            "btrfs does not limit a folder that has a [quota](../shares/quotas.md)",
+            "Run the commands shown",
+            Weight.WARNS),
+    QUOTA_NEEDS_PAUSE(
+            Area.STORAGE,
+            "Clients can write to the [existing files](../shares/quotas.md#existing-files) that a new quota would limit",
+            "Make their shares read-only first, with the commands shown",
+            Weight.BLOCKS),
+    QUOTA_UNAVAILABLE(
+            Area.STORAGE,
+            "A quota cannot be set, because an earlier release started the servers, or the volume has btrfs's simple quotas",
+            "Run the command shown",
+            Weight.BLOCKS),
+    QUOTA_FILES_KEPT(
+            Area.STORAGE,
+            "Setting a quota was interrupted, or a file was changed just as its directory was replaced",
+            "Copy any later changes back from the directory shown, and delete it",
+            Weight.WARNS),
     SNAPSHOTS_FILL_VOLUME(
             Area.STORAGE,
             "A volume is at least 80% full, and snapshots hold at least a tenth of it",

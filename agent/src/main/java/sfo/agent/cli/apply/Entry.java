@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.cli.render.Render;
+import sfo.protocol.model.ByteSizes;
 
 /** One object of a group file. It omits the values that are defaults. */
 final class Entry {
@@ -34,10 +35,7 @@ final class Entry {
 
     /** Formats a size in the largest unit that divides it evenly. Returns an empty string for 0. */
     static String size(long bytes) {
-        int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
-        return bytes == 0
-                ? ""
-                : (bytes >> (10 * unit)) + List.of("", "K", "M", "G", "T").get(unit);
+        return bytes == 0 ? "" : ByteSizes.exact(bytes);
     }
 
     /** Describes the values that differ in {@code after}; empty if there are none. */

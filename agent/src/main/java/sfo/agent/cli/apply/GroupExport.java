@@ -23,6 +23,7 @@ import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.OfficeShares;
+import sfo.protocol.model.Quota;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
@@ -150,6 +151,7 @@ public final class GroupExport {
                 .put("audit", OfficeShares.isAudited(share))
                 .put("homes", OfficeShares.hasHomes(share))
                 .put("recycle", OfficeShares.recycleDays(share).orElse(""))
+                .put("quota", Entry.size(Quota.of(share).map(Quota::bytes).orElse(0L)))
                 .put("durability", share.options().getOrDefault(Durability.OPTION, ""))
                 .put("clients", inline ? rules : share.clients())
                 .put("everyone", everyone)

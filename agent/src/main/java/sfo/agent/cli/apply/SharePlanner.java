@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import sfo.agent.cli.apply.ApplyPlan.Action;
+import sfo.agent.cli.command.Sizes;
 import sfo.agent.rules.access.ShareDefaults;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.config.load.Section;
@@ -23,6 +24,7 @@ import sfo.protocol.model.Names;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.OfficeShares;
+import sfo.protocol.model.Quota;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
@@ -138,6 +140,9 @@ record SharePlanner(ApplyPlan plan) {
         object.value("recycle", OfficeShares::recycleOption)
                 .filter(days -> !days.isEmpty())
                 .ifPresent(days -> options.put(OfficeShares.RECYCLE, days));
+        object.value("quota", Sizes::quota)
+                .filter(bytes -> !bytes.isEmpty())
+                .ifPresent(bytes -> options.put(Quota.OPTION, bytes));
         object.value("durability", Values.word("strict", "client", Durability.INHERITED))
                 .filter(value -> !value.equals(Durability.INHERITED))
                 .ifPresent(value -> options.put(Durability.OPTION, value));

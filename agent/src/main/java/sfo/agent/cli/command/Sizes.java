@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Quota;
 
 /** Parses sizes such as {@code 500GB} or {@code 1.5T} to bytes. Every unit is a power of 1024, however it is spelled. */
 public final class Sizes {
@@ -39,6 +40,16 @@ public final class Sizes {
     public static long lun(String text) {
         long bytes = volume(text);
         return bytes - bytes % SECTOR;
+    }
+
+    /** The value of {@link Quota#OPTION}. It is empty for 0, which means no quota. */
+    public static String quota(String text) {
+        try {
+            return text.equals("0") ? "" : Long.toString(parse(text, Quota.SMALLEST, ""));
+        } catch (Invalid e) {
+            throw Invalid.option(
+                    "--quota", "\"" + text + "\": expected a size of at least 10M, such as 20G, or 0 for no quota");
+        }
     }
 
     /** A file size of at least one byte. */

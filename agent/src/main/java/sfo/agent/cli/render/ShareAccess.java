@@ -6,11 +6,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import sfo.protocol.model.Audience;
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.OfficeShares;
+import sfo.protocol.model.Quota;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
@@ -86,6 +88,7 @@ public final class ShareAccess {
                 lines.add(key + " = " + value);
             }
         }
+        Quota.of(share).ifPresent(quota -> lines.add(Quota.OPTION + " = " + ByteSizes.format(quota.bytes())));
         export.ifPresent(nfs -> lines.addAll(mountPaths(nfs)));
         return String.join("\n", lines);
     }

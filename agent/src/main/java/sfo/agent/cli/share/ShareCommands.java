@@ -1,5 +1,7 @@
 package sfo.agent.cli.share;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,12 +20,14 @@ import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.OnGroup;
 import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Sizes;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.ShareAccess;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.access.ShareDefaults;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.QuotaUsage;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Durability;
@@ -31,6 +35,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.OfficeShares;
+import sfo.protocol.model.Quota;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
@@ -42,6 +47,7 @@ import sfo.protocol.model.Share;
             ShareImport.class,
             ShareCommands.ListVerb.class,
             ShowShare.class,
+            ShareUsage.class,
             ShareCommands.SetVerb.class,
             CloseFile.class,
             ReopenShares.class,
@@ -57,6 +63,8 @@ public final class ShareCommands extends CommandGroup {
             "Record who deletes, renames or changes the rights of files over SMB. sfo audit shows the record.";
     private static final String RECYCLE =
             "Keep the files that SMB clients delete for this many days, in a private folder for each user below .recycle. 0 keeps no more files.";
+    private static final String QUOTA =
+            "Limit the directory, or with --homes each home folder, to this size, such as 20G. Needs a btrfs volume. 0 removes the limit.";
     private static final String DURABILITY =
             "Choose which changes survive a power cut: all (strict), or only what the client flushed (client), which is faster."
                     + " A new share follows its group's setting (group).";
@@ -193,6 +201,9 @@ public final class ShareCommands extends CommandGroup {
         @Option(names = "--audit", description = AUDIT)
         boolean audit;
 
+        @Option(names = "--quota", paramLabel = "SIZE", description = QUOTA)
+        String quota = "0";
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -230,6 +241,7 @@ public final class ShareCommands extends CommandGroup {
             derived.put(OfficeShares.HOMES, homes ? "yes" : "");
             derived.put(OfficeShares.AUDIT, audit ? "yes" : "");
             derived.put(OfficeShares.RECYCLE, OfficeShares.recycleOption(recycle));
+            derived.put(Quota.OPTION, Sizes.quota(quota));
             derived.values().removeIf(String::isEmpty);
             options.putAll(derived);
             if (!durability.equals(Durability.INHERITED)) {
@@ -258,30 +270,43 @@ public final class ShareCommands extends CommandGroup {
             description = "List SMB shares and NFS exports.",
             footer = {"", "Example: sfo share list g1"})
     static final class ListVerb extends Look.AtGroups {
+        record Listed(
+                @JsonUnwrapped Share share,
+                @JsonInclude(JsonInclude.Include.NON_EMPTY) List<QuotaUsage> usage) {}
 
         @Override
         protected Answer run() {
-            return Answer.done("", byGroup(GroupDefinition::shares));
+            return Answer.done("", byGroup(definition -> {
+                List<QuotaUsage> usage = ShareUsage.ifKnown(this, definition);
+                return definition.shares().stream()
+                        .map(share -> new Listed(share, ShareUsage.of(share, usage)))
+                        .toList();
+            }));
         }
 
         @Override
         protected String render(Object body) {
             Table table = new Table("").row("GROUP", "SHARE", "TYPE", "VOLUME", "PATH", "ACCESS", "CLIENTS");
             ((Map<?, ?>) body)
-                    .forEach((name, list) ->
-                            ((List<?>) list).forEach(share -> row(table, String.valueOf(name), (Share) share)));
+                    .forEach((name, list) -> Render.all(Listed.class, list)
+                            .forEach(listed -> row(
+                                    table, String.valueOf(name), listed.share(), ShareUsage.summary(listed.usage()))));
             return table.text(width());
         }
     }
 
     /** @param first the content of the first column */
     static void row(Table table, String first, Share share) {
+        row(table, first, share, "");
+    }
+
+    private static void row(Table table, String first, Share share, String usage) {
         table.row(
                 first,
                 share.name(),
                 Render.word(share.protocol()),
                 share.volume(),
-                share.shownPath(),
+                (share.shownPath() + "\n" + usage).strip(),
                 ShareAccess.rights(share),
                 ShareAccess.describe(share));
     }
@@ -328,6 +353,10 @@ public final class ShareCommands extends CommandGroup {
         @Nullable
         Boolean audit;
 
+        @Option(names = "--quota", paramLabel = "SIZE", description = QUOTA)
+        @Nullable
+        String quota;
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -371,13 +400,16 @@ public final class ShareCommands extends CommandGroup {
             if (recycle != null) {
                 options.put(OfficeShares.RECYCLE, OfficeShares.recycleOption(recycle));
             }
+            if (quota != null) {
+                options.put(Quota.OPTION, Sizes.quota(quota));
+            }
             if (continuous != null) {
                 options.put(ContinuousShares.OPTION, continuous ? "yes" : "");
             }
             if (!readOnly && !readWrite && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
                 throw new Session.Usage(
                         "nothing to change: expected --write, --read, --read-only, --read-write, --guest, --no-guest,"
-                                + " --continuous, --no-continuous, --durability, --audit, --no-audit, --recycle, --client, --everyone, --mount-path or --option");
+                                + " --continuous, --no-continuous, --durability, --audit, --no-audit, --recycle, --quota, --client, --everyone, --mount-path or --option");
             }
             List<Share> named = named(known(group), name);
             Share.Protocol protocol = protocol(named);

@@ -32,9 +32,9 @@ final class SharePreview {
         if (fault.isPresent()) {
             throw new Session.Usage(fault.get());
         }
-        List<Reason> mistyped = command.operations().shares().mistypedNames(before, after);
-        if (!mistyped.isEmpty()) {
-            return Answer.refused("Request refused. No changes were made.", mistyped);
+        List<Reason> obstacles = command.operations().shares().obstacles(before, after);
+        if (!obstacles.isEmpty()) {
+            return Answer.refused("Request refused. No changes were made.", obstacles);
         }
         String subject = share.protocol() + " share " + share.name();
         String plan = before.shares().stream()

@@ -1,5 +1,6 @@
 package sfo.agent.cli.share;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -8,6 +9,7 @@ import sfo.agent.cli.command.Look;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.access.Reach;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.QuotaUsage;
 import sfo.protocol.control.ShareEntrance;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -16,7 +18,8 @@ import sfo.protocol.model.Share;
 /** {@code sfo share show}. */
 @Command(
         name = "show",
-        description = "Show who can read and write a share's files, through this share and through every other.",
+        description =
+                "Show who can read and write a share's files, through this share and through every other, and the usage of its quota.",
         footer = {"", "Example: sfo share show g1 sales"})
 final class ShowShare extends Look.AtGroup {
 
@@ -29,7 +32,10 @@ final class ShowShare extends Look.AtGroup {
     @Option(names = "--nfs", description = "Select the NFS export of that name.")
     boolean nfs;
 
-    record Shown(Share share, List<ShareEntrance> entrances) {}
+    record Shown(
+            Share share,
+            List<ShareEntrance> entrances,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<QuotaUsage> usage) {}
 
     @Override
     protected Answer run() {
@@ -43,7 +49,12 @@ final class ShowShare extends Look.AtGroup {
                     name,
                     named.isEmpty() ? (smb ? "--nfs" : "--smb") : "either --smb or --nfs, as both exist");
         }
-        return Answer.done("", new Shown(named.get(0), Reach.of(definition, named.get(0))));
+        return Answer.done(
+                "",
+                new Shown(
+                        named.get(0),
+                        Reach.of(definition, named.get(0)),
+                        ShareUsage.of(named.get(0), ShareUsage.ifKnown(this, definition))));
     }
 
     @Override
@@ -63,7 +74,8 @@ final class ShowShare extends Look.AtGroup {
                             .row("From", list(entrance.from()))
                             .text(width()));
         }
-        return out.toString();
+        List<QuotaUsage> usage = ((Shown) body).usage();
+        return out + (usage.isEmpty() ? "" : "\n" + ShareUsage.table(usage, width()));
     }
 
     private static String list(List<String> items) {

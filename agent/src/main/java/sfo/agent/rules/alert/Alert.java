@@ -21,6 +21,8 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
         MIRROR_DEGRADED(15),
         FAILOVER_NOT_READY(30),
         VOLUME_FULL(0),
+        QUOTA_FULL(0),
+        QUOTA_NOT_ENFORCED(60),
         BACKUP_STALE(60),
         SERVICE_FAILED(0),
         /**

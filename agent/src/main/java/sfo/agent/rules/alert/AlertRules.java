@@ -69,6 +69,16 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                     Severity.WARNING,
                     "a LUN of group %s can run out of space"),
             new Found(
+                    ReasonCode.QUOTA_NEARLY_FULL,
+                    Kind.QUOTA_FULL,
+                    Severity.WARNING,
+                    "a quota of group %s is nearly used up"),
+            new Found(
+                    ReasonCode.QUOTA_NOT_ENFORCED,
+                    Kind.QUOTA_NOT_ENFORCED,
+                    Severity.WARNING,
+                    "a quota of group %s is not enforced"),
+            new Found(
                     ReasonCode.BACKUP_NOT_DELIVERED,
                     Kind.BACKUP_STALE,
                     Severity.WARNING,

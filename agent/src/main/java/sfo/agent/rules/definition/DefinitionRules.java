@@ -29,6 +29,7 @@ import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.NfsExports;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.OfficeShares;
+import sfo.protocol.model.Quota;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
@@ -501,6 +502,7 @@ public final class DefinitionRules {
             OfficeShares.check(share);
             Audience.check(share);
         }
+        Quota.check(group);
         return ShareLimits.sendable(NfsExports.checked(ContinuousRules.checked(group)));
     }
 

@@ -89,13 +89,15 @@ public final class GroupViews {
                 ? k.saga().filter(s -> s.opened().isPresent()).map(SagaViews::view)
                 : Optional.empty();
 
-        // An NFS grace period does not degrade the group, because it is a normal part of a start.
+        // An NFS grace period does not degrade the group, because it is a normal part of a start. Nor does a full
+        // quota.
         GroupState state = state(
                 k,
                 definition,
                 self,
                 reasons.stream()
-                        .filter(reason -> !ReasonCode.NFS_GRACE.isOf(reason))
+                        .filter(reason ->
+                                !ReasonCode.NFS_GRACE.isOf(reason) && !ReasonCode.QUOTA_NEARLY_FULL.isOf(reason))
                         .toList());
         return new Views.GroupView(
                 definition,

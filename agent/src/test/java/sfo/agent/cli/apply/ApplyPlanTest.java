@@ -342,6 +342,21 @@ class ApplyPlanTest {
     }
 
     @Test
+    void aQuotaIsExportedAndRemoved() throws IOException {
+        String file = BARE + """
+                volumes = [ { name = tank, size = 1G, fs = btrfs } ]
+                shares = [ { name = homes, protocol = smb, homes = true, quota = 1.5G } ]
+                """;
+        GroupDefinition group = apply(file);
+        assertThat(group.shares().getFirst().options()).containsEntry("quota", "1610612736");
+
+        assertThat(Hocon.document(GroupExport.of(group))).contains("1536M");
+        assertThat(plan(Hocon.document(GroupExport.of(group))).differences()).isEmpty();
+        assertThat(apply(file.replace("1.5G", "0")).shares().getFirst().options())
+                .doesNotContainKey("quota");
+    }
+
+    @Test
     void homeFoldersAndARecycleBinAreExportedAndChanged() throws IOException {
         String file = BARE + """
                 volumes = [ { name = tank, size = 1G } ]

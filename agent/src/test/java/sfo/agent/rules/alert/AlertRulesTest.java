@@ -195,6 +195,14 @@ class AlertRulesTest {
     }
 
     @Test
+    void aQuotaIsReportedBeforeItIsUsedUpAndIfItDoesNotHold() {
+        reasons = reason("QUOTA-NEARLY-FULL", Reason.Weight.WARNS);
+        assertThat(only(Kind.QUOTA_FULL).severity()).isEqualTo(Alert.Severity.WARNING);
+        reasons = reason("QUOTA-NOT-ENFORCED", Reason.Weight.WARNS);
+        assertThat(only(Kind.QUOTA_NOT_ENFORCED).subject()).isEqualTo("files");
+    }
+
+    @Test
     void aFailedServiceStaysReportedWhileItRunsAgain() {
         runs = List.of(ServiceRun.Outcome.RUNNING, ServiceRun.Outcome.FAILED);
         assertThat(only(Kind.SERVICE_FAILED).detail()).isEqualTo("3 errors");

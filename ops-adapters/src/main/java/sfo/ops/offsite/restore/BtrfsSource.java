@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies.Check;
@@ -13,7 +14,9 @@ import sfo.ops.exec.Exec;
 import sfo.ops.offsite.RsyncCopy;
 import sfo.ops.offsite.ScratchDirectory;
 import sfo.ops.offsite.StateSecrets;
+import sfo.ops.server.RunFiles;
 import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.volume.btrfs.SubvolumeTree;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.snapshot.SnapServices;
 import sfo.ops.volume.snapshot.SnapshotVolume;
@@ -59,32 +62,60 @@ record BtrfsSource(Exec exec, String location) implements CopySource {
         return copies;
     }
 
+    /** The paths of the subvolumes that were sent beside the snapshot. */
+    private List<String> children(Copy copy, Call call) throws HostException {
+        try (ScratchDirectory scratch = ScratchDirectory.create()) {
+            files(copy.snapshot()).fetch(List.of(SubvolumeTree.CHILDREN), scratch.path(), call);
+            return Stream.of(RunFiles.read(scratch.path().resolve(SubvolumeTree.CHILDREN))
+                            .split("\0"))
+                    .filter(child -> !child.isEmpty())
+                    .toList();
+        }
+    }
+
+    private List<Destination> nested(Copy copy, Call call) throws HostException {
+        return children(copy, call).isEmpty()
+                ? List.of()
+                : List.of(files(copy.snapshot() + BtrfsVolume.NESTED).at());
+    }
+
     @Override
     public void fetch(Copy copy, String path, Path into, boolean acceptLoss, Cancellation cancellation, Call call)
             throws HostException {
         requireWhole(acceptLoss ? List.of() : check(copy, call).defects());
-        files(copy.snapshot()).download(into, RsyncCopy.onlyBelow(path), call);
+        files(copy.snapshot()).download(nested(copy, call), into, RsyncCopy.onlyBelow(path), call);
     }
 
     /**
-     * Checks only that the snapshot is still read-only. A received snapshot is always complete, and btrfs verifies its
+     * Checks only that the snapshot and its subvolumes are still there and read-only. A received snapshot is always complete, and btrfs verifies its
      * checksums on reading.
      */
     @Override
     public Check check(Copy copy, Call call) throws HostException {
+        List<String> defects = new ArrayList<>();
+        if (!exec.need(call, readOnlyQuery(copy.snapshot()), "").contains("ro=true")) {
+            defects.add("snapshot " + copy.snapshot() + " was made writable, so it may have been changed");
+        }
+        for (String child : children(copy, call)) {
+            String name = copy.snapshot() + BtrfsVolume.NESTED + "/" + child;
+            if (!exec.run(call, readOnlyQuery(name), "").out().contains("ro=true")) {
+                defects.add("snapshot " + name + " is missing, or was made writable");
+            }
+        }
+        return new Check(defects, List.of());
+    }
+
+    private List<String> readOnlyQuery(String name) {
         List<String> argv = new ArrayList<>(SnapshotVolume.at(at()));
-        argv.addAll(List.of("btrfs", "property", "get", "-ts", at().text() + "/" + copy.snapshot(), "ro"));
-        return new Check(
-                exec.need(call, argv, "").contains("ro=true")
-                        ? List.of()
-                        : List.of("snapshot " + copy.snapshot() + " was made writable, so it may have been changed"),
-                List.of());
+        argv.addAll(
+                List.of("btrfs", "property", "get", "-ts", BtrfsVolume.quoted(at(), at().text() + "/" + name), "ro"));
+        return argv;
     }
 
     @Override
     public void restore(Copy copy, CopySource.Target target, Call call) throws HostException {
         RsyncCopy files = files(copy.snapshot());
-        files.download(target.root(), target.options(), call);
+        files.download(nested(copy, call), target.root(), target.options(), call);
         try (ScratchDirectory scratch = ScratchDirectory.create()) {
             files.fetch(
                     StateSecrets.DIRECTORIES.stream()

@@ -283,7 +283,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         // Even an unmodified server gets this library, because it decides what clients may read.
         List<Preload> libraries = new ArrayList<>(List.of(Preload.GANESHA_ACCESS));
         if (wanted.options().libraries() != Libraries.UNMODIFIED) {
-            libraries.add(Preload.GANESHA_RECOVERY);
+            libraries.addAll(List.of(Preload.GANESHA_RECOVERY, Preload.SHOW_QUOTAS));
         }
         if (synced) {
             libraries.add(Preload.SYNC_CHANGES);

@@ -267,8 +267,13 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         SmbConf.write(server, config);
         installUserFolders(server, config);
         wanted.installOptions(server);
-        List<Preload> libraries = new ArrayList<>(
-                List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES, Preload.WHOLE_LISTINGS, Preload.GUARD_SHARES));
+        List<Preload> libraries = new ArrayList<>(List.of(
+                Preload.DRAIN_CLIENTS,
+                Preload.LINUX_HANDLES,
+                Preload.WHOLE_LISTINGS,
+                Preload.GUARD_SHARES,
+                Preload.KEEP_DELETED,
+                Preload.SHOW_QUOTAS));
         List<String> command = new ArrayList<>(pinModules(server, config));
         if (DomainMember.isOne(config)) {
             command.addAll(DomainMember.script(servers, server, "serve"));

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.protocol.model.OfficeShares;
+import sfo.protocol.model.Quota;
 import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
@@ -51,25 +52,30 @@ public final class UserFolders {
      * @param folder the server's runtime directory
      */
     static String render(Share share, String path, Path folder) {
-        List<String> commands = new ArrayList<>();
+        // Samba escapes "&&", so one call of the script does both.
+        List<String> arguments = new ArrayList<>();
         if (OfficeShares.hasHomes(share)) {
-            commands.add(command(folder, "home", path.substring(0, path.lastIndexOf('/'))));
+            arguments.addAll(List.of(
+                    "home",
+                    OfficeShares.ACCOUNT,
+                    path.substring(0, path.lastIndexOf('/')),
+                    Quota.of(share).map(Quota::directory).orElse("")));
         }
         Optional<String> days = OfficeShares.recycleDays(share);
         if (days.isPresent() || needsRepair(share)) {
             List<String> bin = bin(share);
             int own = ownPart(bin);
-            commands.add(command(
-                    folder,
+            arguments.addAll(List.of(
                     "bin",
+                    OfficeShares.ACCOUNT,
                     path,
                     String.join("/", bin.subList(0, own)),
                     bin.get(own),
                     days.map(number -> number + " days").orElse("")));
         }
         StringBuilder out = new StringBuilder();
-        if (!commands.isEmpty()) {
-            SmbConf.line(out, "root preexec", String.join(" && ", commands));
+        if (!arguments.isEmpty()) {
+            SmbConf.line(out, "root preexec", command(folder, arguments));
         }
         if (days.isEmpty() && needsRepair(share)) {
             SmbConf.line(out, SmbOptions.REPOSITORY, String.join("/", bin(share)));
@@ -117,9 +123,8 @@ public final class UserFolders {
     }
 
     /** Samba removes quotes from the values of variables, so those cannot end a quoted word. */
-    private static String command(Path folder, String kind, String... arguments) {
-        return Stream.concat(
-                        Stream.of(folder.resolve(SCRIPT).toString(), kind, OfficeShares.ACCOUNT), Stream.of(arguments))
+    private static String command(Path folder, List<String> arguments) {
+        return Stream.concat(Stream.of(folder.resolve(SCRIPT).toString()), arguments.stream())
                 .map(word -> "'" + word.replace("'", "'\\''") + "'")
                 .collect(Collectors.joining(" ", "/bin/sh ", ""));
     }

@@ -6,14 +6,17 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.btrfs.BtrfsHandle;
 
 /**
  * Carries out {@link Changes}. rsync creates files and hard links, and sets the attributes of those and of directories.
@@ -21,8 +24,9 @@ import sfo.ops.exec.Exec;
  * Repeating an interrupted copy is safe.
  *
  * @param owners whether to copy owners, ACLs and extended attributes
+ * @param limited the directories of the target that have a quota, and so are created as subvolumes
  */
-public record TreeCopy(Exec exec, boolean owners, Call call) {
+public record TreeCopy(Exec exec, boolean owners, Predicate<Path> limited, Call call) {
     private static final int LONGEST_ERROR = 400;
     private static final int REPORT_EVERY = 1000;
 
@@ -146,7 +150,7 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
         Inode wanted = Inode.of(from);
         Inode found = Inode.of(to);
         if (wanted.isDirectory() && !found.exists()) {
-            Tree.createPrivateDirectory(to);
+            createDirectory(selection.target(), change.path());
         } else if (wanted.isFile() && !change.linked() && (found.exists() || selection.clones())) {
             List<Hints.Range> ranges = selection.ranges(change.path(), wanted, found);
             try (SparseFile source = SparseFile.reading(from);
@@ -176,10 +180,22 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
         return false;
     }
 
+    private void createDirectory(Tree target, Path path) throws IOException {
+        if (limited.test(path)) {
+            BtrfsHandle.createSubvolume(target.at(path));
+            Files.setPosixFilePermissions(target.at(path), PosixFilePermissions.fromString("rwx------"));
+        } else {
+            Tree.createPrivateDirectory(target.at(path));
+        }
+    }
+
     /** Creates the missing directories above a path, with the source's attributes, or else those of their parent. */
     public void createParents(Tree source, Tree target, Path path) throws IOException, HostException {
         for (Path above : Tree.ancestors(path)) {
             if (!target.find(above).exists()) {
+                if (limited.test(above)) {
+                    createDirectory(target, above);
+                }
                 if (source.find(above).isDirectory()) {
                     copyAttributes(source.at(above), target.at(above));
                 } else {

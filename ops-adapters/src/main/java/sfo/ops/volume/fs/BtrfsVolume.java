@@ -8,13 +8,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
+import sfo.ops.volume.btrfs.BtrfsHandle;
+import sfo.ops.volume.btrfs.SubvolumeTree;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
+import sfo.protocol.model.ShellWord;
 
 /**
  * Snapshot, send and scrub operations on a btrfs volume, using the btrfs commands. Snapshots are subvolumes in one
@@ -28,6 +32,14 @@ public final class BtrfsVolume implements SnapshotVolume {
 
     /** Matches a fully received subvolume. btrfs sets the received UUID only when the transfer is complete. */
     private static final Pattern RECEIVED = Pattern.compile("received_uuid [0-9a-f-]{36} .*path (.+)");
+
+    /**
+     * A stream leaves nested subvolumes out. At the destination, those of snapshot NAME are therefore received separately,
+     * at their paths below a directory whose name is NAME with this suffix. They arrive before NAME, and go after it.
+     */
+    public static final String NESTED = ".nested";
+
+    private static final Exec.Output NOTHING_TO_DO = new Exec.Output(0, "", "");
 
     private final Exec exec;
     private final Path root;
@@ -45,7 +57,7 @@ public final class BtrfsVolume implements SnapshotVolume {
     public List<String> names(Call call) throws HostException {
         return RunFiles.list(root.resolve(FOLDER)).stream()
                 .map(p -> String.valueOf(p.getFileName()))
-                .filter(name -> !name.equals(SubvolumeTree.UNFINISHED))
+                .filter(name -> !name.startsWith(SubvolumeTree.UNFINISHED))
                 .sorted()
                 .toList();
     }
@@ -69,7 +81,30 @@ public final class BtrfsVolume implements SnapshotVolume {
 
     @Override
     public void remove(String name, Call call) throws HostException {
-        new SubvolumeTree(exec, path(name)).delete(call);
+        SubvolumeTree snapshot = new SubvolumeTree(exec, path(name));
+        if (Files.exists(path(name).resolve(SubvolumeTree.CHILDREN))) {
+            // A snapshot that has lost some of its subvolumes must not be restored.
+            SubvolumeTree hidden = new SubvolumeTree(exec, path(SubvolumeTree.UNFINISHED + "-removal"));
+            hidden.deleteIfExists(call);
+            snapshot.renameTo(hidden.root());
+            snapshot = hidden;
+        }
+        snapshot.delete(call);
+        forgetQuotaGroups(call);
+    }
+
+    /** Older kernels keep the quota group of a deleted subvolume for ever. Newer ones refuse this, and remove it later. */
+    private void forgetQuotaGroups(Call call) throws HostException {
+        boolean enabled = Io.TYPED.get("cannot inspect " + root, () -> {
+            try (BtrfsHandle volume = new BtrfsHandle(root)) {
+                return Files.exists(volume.quotaGroups());
+            }
+        });
+        if (enabled) {
+            Exec.Output cleared = exec.run(call, "btrfs", "qgroup", "clear-stale", root.toString());
+            LoggerFactory.getLogger(BtrfsVolume.class)
+                    .debug("Clearing the stale quota groups of {} exited with {}", root, cleared.exit());
+        }
     }
 
     @Override
@@ -80,13 +115,16 @@ public final class BtrfsVolume implements SnapshotVolume {
                         .toList();
     }
 
-    private void requireNoChildren(Path subvolume, Call call) throws HostException {
+    private List<String> sendableChildren(Path subvolume, Call call) throws HostException {
         List<String> children = new SubvolumeTree(exec, subvolume).children(call);
-        if (!children.isEmpty()) {
+        List<String> parents = SubvolumeTree.parentsAmong(children);
+        if (!parents.isEmpty()) {
             throw new HostException(
-                    "a btrfs stream would omit the subvolumes nested in " + root + ": " + String.join(", ", children)
+                    "a btrfs stream would omit what is nested in these subvolumes of " + root + ": "
+                            + String.join(", ", parents)
                             + ". Nothing was sent. Use an rsync destination, which includes them, or replace them with directories.");
         }
+        return children;
     }
 
     @Override
@@ -96,7 +134,7 @@ public final class BtrfsVolume implements SnapshotVolume {
 
     @Override
     public void check(Destination to, Call call) throws HostException {
-        requireNoChildren(root, call);
+        sendableChildren(root, call);
         if (to.host().isPresent()) {
             return;
         }
@@ -126,7 +164,7 @@ public final class BtrfsVolume implements SnapshotVolume {
                 .lines()
                 .toList()) {
             Matcher matcher = RECEIVED.matcher(line);
-            if (matcher.find()) {
+            if (matcher.find() && !matcher.group(1).contains(NESTED + "/")) {
                 names.add(String.valueOf(Path.of(matcher.group(1)).getFileName()));
             }
         }
@@ -139,41 +177,117 @@ public final class BtrfsVolume implements SnapshotVolume {
         return names;
     }
 
+    /** A word of a command at the destination, which a client may have chosen. ssh passes the words to a shell. */
+    public static String quoted(Destination to, String path) {
+        return to.host().isPresent() ? ShellWord.of(path) : path;
+    }
+
     @Override
     public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
-        requireNoChildren(path(name), call);
-        List<String> from = new ArrayList<>(List.of("btrfs", "send", "-q"));
-        since.ifPresent(parent -> from.addAll(List.of("-p", path(parent).toString())));
-        from.add(path(name).toString());
-        Exec.Output output = exec.pipe(call, from, command(to, "btrfs", "receive", to.text()));
+        Exec.Output output = sendChildren(name, since, to, call);
+        boolean childrenArrived = output.ok();
+        if (childrenArrived) {
+            output = stream(path(name), since.map(this::path), to.text(), to, call);
+        }
         if (!output.ok()) {
             // Try to free the space of a partial copy. It may not exist, or the destination may be unreachable.
-            Exec.Output removed =
-                    exec.run(call, command(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
+            boolean removed =
+                    !childrenArrived || exec.run(call, deletion(name, to), "").ok();
+            removed &= removeNested(name, to, call).ok();
             String message = "cannot send snapshot " + name + " to " + to.text() + ": "
                     + output.err().strip()
-                    + (removed.ok()
+                    + (removed
                             ? ""
                             : "; if a partial copy remains there, run: btrfs subvolume delete " + to.text() + "/"
                                     + name);
-            throw removed.ok() && output.err().contains("send ioctl failed with -5:")
+            throw removed && output.err().contains("send ioctl failed with -5:")
                     ? new Unreadable(message)
                     : new HostException(message);
         }
         exec.need(call, command(to, "btrfs", "filesystem", "sync", to.text()), "");
     }
 
+    /** Returns the output of the first stream that fails. */
+    private Exec.Output sendChildren(String name, Optional<String> since, Destination to, Call call)
+            throws HostException {
+        List<String> children = sendableChildren(path(name), call);
+        if (children.isEmpty()) {
+            return NOTHING_TO_DO;
+        }
+        Path nested = Path.of(to.text(), name + NESTED);
+        List<String> inBase = since.isPresent() ? new SubvolumeTree(exec, path(since.get())).children(call) : List.of();
+        // The directories above the subvolumes lack their own modes here, so only the owner may enter.
+        List<String> mkdir = command(to, "mkdir", "-p", "-m", "700", nested.toString());
+        children.stream()
+                .map(child ->
+                        quoted(to, nested.resolve(child).resolveSibling("").toString()))
+                .distinct()
+                .forEach(mkdir::add);
+        exec.need(call, mkdir, "");
+        for (String child : children) {
+            Exec.Output output = stream(
+                    path(name).resolve(child),
+                    since.filter(any -> inBase.contains(child))
+                            .map(base -> path(base).resolve(child)),
+                    quoted(to, nested.resolve(child).resolveSibling("").toString()),
+                    to,
+                    call);
+            if (!output.ok()) {
+                return output;
+            }
+        }
+        return NOTHING_TO_DO;
+    }
+
+    private Exec.Output stream(Path snapshot, Optional<Path> base, String directory, Destination to, Call call)
+            throws HostException {
+        List<String> from = new ArrayList<>(List.of("btrfs", "send", "-q"));
+        base.ifPresent(parent -> from.addAll(List.of("-p", parent.toString())));
+        from.add(snapshot.toString());
+        return exec.pipe(call, from, command(to, "btrfs", "receive", directory));
+    }
+
+    private List<String> deletion(String name, Destination to) {
+        return command(to, "btrfs", "subvolume", "delete", to.text() + "/" + name);
+    }
+
+    private boolean hasNested(String name, Destination to, Call call) throws HostException {
+        return exec.run(call, command(to, "ls", "-d", to.text() + "/" + name + NESTED), "")
+                .ok();
+    }
+
+    private Exec.Output removeNested(String name, Destination to, Call call) throws HostException {
+        if (!hasNested(name, to, call)) {
+            return NOTHING_TO_DO;
+        }
+        String nested = to.text() + "/" + name + NESTED;
+        List<String> find = command(to, "find", nested, "-inum", SubvolumeTree.ROOT.toString(), "-prune");
+        find.addAll(List.of("-exec", "btrfs", "subvolume", "delete", quoted(to, "{}"), "+"));
+        Exec.Output deleted = exec.run(call, find, "");
+        return deleted.ok() ? exec.run(call, command(to, "rm", "-r", nested), "") : deleted;
+    }
+
     @Override
-    public void edit(String name, Edit edit, Call call) throws HostException {
-        exec.need(call, "btrfs", "property", "set", "-ts", path(name).toString(), "ro", "false");
+    public void edit(String name, List<Path> files, Edit edit, Call call) throws HostException {
+        SubvolumeTree snapshot = new SubvolumeTree(exec, path(name));
+        List<String> children = snapshot.children(call).stream()
+                .filter(child -> files.stream()
+                        .anyMatch(file -> file.startsWith(path(name).resolve(child))))
+                .toList();
+        snapshot.setReadOnly(children, false);
         edit.apply(path(name));
         exec.need(call, "btrfs", "filesystem", "sync", root.toString());
-        exec.need(call, "btrfs", "property", "set", "-ts", path(name).toString(), "ro", "true");
+        snapshot.setReadOnly(children, true);
     }
 
     @Override
     public void removeSent(String name, Destination to, Call call) throws HostException {
-        exec.need(call, command(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
+        exec.need(call, deletion(name, to), "");
+        Exec.Output nested = removeNested(name, to, call);
+        if (!nested.ok()) {
+            throw new HostException("cannot remove " + to.text() + "/" + name + NESTED + ": "
+                    + nested.err().strip());
+        }
     }
 
     @Override
@@ -181,6 +295,9 @@ public final class BtrfsVolume implements SnapshotVolume {
         for (String name : names) {
             String path = to.text() + "/" + name;
             exec.need(call, command(to, "mv", "-T", path, path + ".earlier"), "");
+            if (hasNested(name, to, call)) {
+                exec.need(call, command(to, "mv", "-T", path + NESTED, path + ".earlier" + NESTED), "");
+            }
         }
         return to.text() + "/*.earlier";
     }

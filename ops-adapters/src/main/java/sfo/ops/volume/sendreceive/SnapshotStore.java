@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Streaming;
-import sfo.ops.volume.fs.SubvolumeTree;
+import sfo.ops.volume.btrfs.SubvolumeTree;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.VolumeProgress;

@@ -22,7 +22,7 @@ import sfo.ops.api.ProgressWatch;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 import sfo.ops.server.RunFiles;
-import sfo.ops.volume.fs.SubvolumeTree;
+import sfo.ops.volume.btrfs.SubvolumeTree;
 import sfo.ops.volume.snapshot.SnapServices;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 

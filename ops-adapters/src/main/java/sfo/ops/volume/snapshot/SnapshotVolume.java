@@ -71,8 +71,12 @@ public interface SnapshotVolume extends Snapshots {
         void apply(Path root) throws HostException;
     }
 
-    /** Changes a snapshot that has not been sent yet. */
-    default void edit(String name, Edit edit, Call call) throws HostException {
+    /**
+     * Changes a snapshot that has not been sent yet.
+     *
+     * @param files those that the edit changes in nested subvolumes
+     */
+    default void edit(String name, List<Path> files, Edit edit, Call call) throws HostException {
         throw new HostException("the snapshots of this volume cannot be changed");
     }
 

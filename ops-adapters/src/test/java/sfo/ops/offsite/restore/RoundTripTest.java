@@ -146,6 +146,41 @@ class RoundTripTest extends Sandbox {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"", "btrfs://", "btrfs://vault"})
+    void restoresSubvolumesAsDirectories(String to) throws Exception {
+        sh("""
+                cd old; install -d -m 750 -o 7 "all homes"
+                for home in "all homes/CORP\\\\o'b; x" sales; do
+                    btrfs subvolume create "$home"; chown 9 "$home"; echo first >"$home/f"
+                done
+                """);
+        sync("old", service(to + vault));
+        sh("echo second >old/sales/f");
+        sync("old", service(to + vault));
+
+        List<Copy> copies = find(to + vault);
+        assertThat(restores.check(copies.get(0), call()).defects()).isEmpty();
+        restores.fetch(
+                copies.get(0), "sales/f", false, new Download(Files.createDirectory(dir.resolve("fetched")), call()));
+        assertThat(dir.resolve("fetched/sales/f")).hasContent("second");
+        restores.restore(group, TANK, copies, call());
+        assertThat(sh("rsync -naHAXiO --delete --exclude=/.s* old/ new/")).isEmpty();
+    }
+
+    @Test
+    void aStreamLeavesOutUnreadableFilesOfASubvolumeAndNoticesAMissingOne() throws Exception {
+        sh("btrfs subvolume create old/sales");
+        writeRotten("sales/photo", 64);
+        assertThat(sync("old", service("btrfs://" + vault))).contains("read errors: sales/photo");
+
+        sh("btrfs subvolume delete vault/copy/*.nested/sales");
+        assertThat(restores.check(find("btrfs://" + vault).get(0), call()).defects())
+                .singleElement()
+                .asString()
+                .contains("sales is missing");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"", "backup@vault:"})
     void keepsDeletedAndOverwrittenFilesUntilTheyExpire(String to) throws HostException {
         sync("old", service(to + vault).withCopyOptions(Optional.empty(), Optional.of(true)));

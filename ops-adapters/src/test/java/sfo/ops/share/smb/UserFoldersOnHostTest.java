@@ -138,6 +138,9 @@ class UserFoldersOnHostTest extends Sandbox {
                         "homes/daemon daemon 700",
                         "homes/bin/.recycle/bin/f",
                         "homes/daemon/.recycle/daemon/f");
+        assertThat(inVolume("stat -c %U homes/bin/.recycle"))
+                .as("the script, which also expires it, made the bin")
+                .isEqualTo("root");
     }
 
     @Test

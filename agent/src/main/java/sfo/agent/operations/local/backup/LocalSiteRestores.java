@@ -28,6 +28,7 @@ import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.offsite.CopySet;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Quotas;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.api.SiteCopies.Content;
 import sfo.ops.exec.Durable;
@@ -327,10 +328,12 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
         part.host().createShareDirectories(now, permissions.served());
         List<Reason> closed =
                 part.host().setPermissions(whole, permissions.directories(), Call.within(Duration.ofMinutes(10)));
-        return await(access.change(
-                        name, group -> withResources(group, served), "group " + name + " serves the restored data", by))
-                .besides(warnings)
-                .besides(closed);
+        // The copy has returned plain directories.
+        part.host().quotas().prepare(now, whole, Call.within(Quotas.PREPARATION));
+        Answer answer = await(access.change(
+                name, group -> withResources(group, served), "group " + name + " serves the restored data", by));
+        part.host().quotas().enforce(current(name));
+        return answer.besides(warnings).besides(closed);
     }
 
     @Override

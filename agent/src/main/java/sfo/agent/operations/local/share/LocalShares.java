@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
@@ -30,6 +31,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.AuditEvent;
 import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.QuotaUsage;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.json.Json;
@@ -101,8 +103,8 @@ public record LocalShares(GroupsPart part, GroupAccess access, PeerOperations pe
     }
 
     @Override
-    public List<Reason> mistypedNames(GroupDefinition before, GroupDefinition after) {
-        return new SharePreparation(part.host(), before, after).mistypedNames();
+    public List<Reason> obstacles(GroupDefinition before, GroupDefinition after) {
+        return new SharePreparation(part.host(), before, after).obstacles();
     }
 
     /** Makes a change after validating the shares that it adds or alters, and warns about files that they expose. */
@@ -275,19 +277,38 @@ public record LocalShares(GroupsPart part, GroupAccess access, PeerOperations pe
     }
 
     @Override
+    public CompletionStage<Answer> quotaUsage(String group) {
+        return listed(group, (definition, call) -> part.host().quotas().usage(definition));
+    }
+
+    @Override
+    public CompletionStage<List<QuotaUsage>> knownQuotaUsage(String group) {
+        return fromActive(group, this::quotaUsage, List.of("share", "usage", group, "--json"), QuotaUsage[].class)
+                .thenApply(usage -> usage.map(List::of).orElse(List.of()));
+    }
+
+    @Override
     public CompletionStage<Optional<Integer>> countClients(String group) {
+        return fromActive(group, this::clients, List.of("clients", group, "--json"), ConnectedClient[].class)
+                .thenApply(clients -> clients.map(all -> all.length));
+    }
+
+    /** The body of a listing, which runs here or as this command on the active appliance. */
+    private <T> CompletionStage<Optional<T>> fromActive(
+            String group, Function<String, CompletionStage<Answer>> listing, List<String> command, Class<T> type) {
         return access.snapshot(group)
                 .thenApply(known -> known.state().claim().appliance())
                 .thenCompose(active -> active.equals(access.self())
-                        ? clients(group).thenApply(answer -> answer.body().map(listed -> ((List<?>) listed).size()))
-                        : peers.run(active, new RemoteCommand(List.of("clients", group, "--json"), 80))
+                        ? listing.apply(group).thenApply(answer -> answer.body().map(Json::text))
+                        : peers.run(active, new RemoteCommand(command, 80))
                                 .thenApply(reply -> Optional.of(reply.output())
                                         .filter(output -> output.exit() == ExitCode.DONE.code())
-                                        .map(output -> Json.read(output.out(), ConnectedClient[].class).length)))
+                                        .map(RemoteCommand.Output::out)))
+                .thenApply(json -> json.map(text -> Json.read(text, type)))
                 .orTimeout(GroupAccess.LOOK.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(e -> {
                     LoggerFactory.getLogger(LocalShares.class)
-                            .warn("Cannot count the clients of {}: {}", group, e.toString());
+                            .warn("Cannot run {} on the active appliance: {}", command, e.toString());
                     return Optional.empty();
                 });
     }

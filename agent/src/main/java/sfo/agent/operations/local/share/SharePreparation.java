@@ -9,12 +9,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.agent.operations.local.share.LocalShares.Directories;
 import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.saga.Planner;
 import sfo.ops.api.Call;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Quotas;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
@@ -51,9 +53,9 @@ final class SharePreparation {
         if (host.userAccounts().isEmpty()) {
             return List.of();
         }
-        List<Reason> mistyped = mistypedNames();
-        if (!mistyped.isEmpty()) {
-            return mistyped;
+        List<Reason> obstacles = obstacles();
+        if (!obstacles.isEmpty()) {
+            return obstacles;
         }
         GroupDefinition altered = after.withShares(served());
         Map<String, Long> known =
@@ -66,7 +68,12 @@ final class SharePreparation {
         return changed.stream().map(permissions::served).toList();
     }
 
-    List<Reason> mistypedNames() {
+    List<Reason> obstacles() {
+        return Stream.concat(mistypedNames().stream(), host.quotas().obstacles(before, after).stream())
+                .toList();
+    }
+
+    private List<Reason> mistypedNames() {
         Map<Boolean, Set<String>> byDomain = AccountRules.addedToRights(before, after).stream()
                 .collect(Collectors.partitioningBy(Rights::isOfDomain, Collectors.toSet()));
         Set<String> local = byDomain.getOrDefault(false, Set.of());
@@ -122,6 +129,7 @@ final class SharePreparation {
                 .filter(directory -> wanted.contains(directory) || !settled.contains(outcome(directory)))
                 .toList();
         host.checkPermissions(after, toSet);
+        host.quotas().prepare(before, after, Call.within(Quotas.PREPARATION));
     }
 
     private static List<Object> outcome(Permissions.Directory directory) {
@@ -151,6 +159,7 @@ final class SharePreparation {
                 host.openShareDirectory(after.name(), share);
             }
         }
+        host.quotas().enforce(after);
         return host.setPermissions(after, toSet, Call.within(LOOKUP));
     }
 }
