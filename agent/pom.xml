@@ -37,6 +37,10 @@
       <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <artifactId>jackson-dataformat-csv</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-slf4j_${scala.binary}</artifactId>
     </dependency>

@@ -9,6 +9,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,11 +20,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.cli.command.Console;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.render.Render;
+import sfo.agent.cli.share.UserImport;
 import sfo.agent.operations.Operations;
 import sfo.ops.api.Call;
 import sfo.protocol.control.Answer;
@@ -171,6 +174,10 @@ public final class CommandForwarder {
             case FILE -> {
                 return Optional.of(file(Path.of(event.text())));
             }
+            case SAVE -> {
+                String[] parts = event.text().split("\0", 2);
+                return Optional.of(new ForwardedCommand.Reply(save(Path.of(parts[0]), parts[1]), ""));
+            }
             case EXIT -> throw new IllegalArgumentException("the command has ended");
         }
         return Optional.empty();
@@ -199,10 +206,30 @@ public final class CommandForwarder {
         }
     }
 
+    /** Returns the error, or an empty string. Only an import may create a file, and only one that it names. */
+    private Optional<String> save(Path path, String secret) {
+        if (isCaptured() || !importsUsers() || !isMentioned(path)) {
+            return Optional.empty();
+        }
+        try {
+            session.console.save(path.toString(), secret);
+            return Optional.of("");
+        } catch (IOException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private boolean importsUsers() {
+        return Collections.indexOfSubList(arguments, List.of("user", "import")) == 0;
+    }
+
     private boolean isMentioned(Path path) {
         Pattern absolute = Pattern.compile("(?<![\\w./-])" + Pattern.quote(path.toString()) + "(?![\\w./-])");
         return mentions.stream().anyMatch(text -> absolute.matcher(text).find())
                 || arguments.stream()
+                        .flatMap(argument -> importsUsers()
+                                ? Stream.of(argument, UserImport.defaultPasswordsFile(argument))
+                                : Stream.of(argument))
                         .anyMatch(argument -> session.console
                                 .folder()
                                 .resolve(argument.replaceFirst("^--[a-z-]+=", ""))

@@ -144,6 +144,16 @@ final class ForwardedConsole implements Console {
         return fetched.computeIfAbsent(folder().resolve(name).toString(), this::fetch);
     }
 
+    @Override
+    public void save(String name, String secret) throws IOException {
+        String error = request(Kind.SAVE, folder().resolve(name) + "\0" + secret)
+                .text()
+                .orElse("it was refused");
+        if (!error.isEmpty()) {
+            throw new IOException(error);
+        }
+    }
+
     private Path fetch(String original) {
         Path copy = copies.resolve(Path.of("/", original).normalize().toString().substring(1));
         Reply file = request(Kind.FILE, original);

@@ -41,6 +41,7 @@ final class ForwardingRoute {
             "share end-grace",
             "share destroy",
             "user add",
+            "user import",
             "user passwd",
             "user set",
             "user remove",

@@ -11,6 +11,7 @@ import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.SignalHandler;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,9 +30,11 @@ import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BackupRules.Holding;
 import sfo.agent.rules.definition.UserRules;
 import sfo.agent.rules.group.GatedAddresses;
+import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.readiness.AccountRules;
+import sfo.agent.rules.saga.Planner;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.protocol.control.ImageSpace;
@@ -289,13 +293,32 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .ifPresent(around.host()::gate);
         // A group that has not been read yet may grant a membership that another group has ended.
         if (states.keySet().containsAll(known.groups())) {
-            users.tell(new UserKeeper.Keep(UserRules.kept(
-                    around.self(),
-                    states.values().stream()
-                            .filter(state -> !state.destroyed())
-                            .flatMap(state -> state.definition().stream())
-                            .toList())));
+            users.tell(new UserKeeper.Keep(
+                    UserRules.kept(
+                            around.self(),
+                            states.values().stream()
+                                    .filter(state -> !state.destroyed())
+                                    .flatMap(state -> state.definition().stream())
+                                    .toList()),
+                    served()));
         }
+    }
+
+    private Set<UserKeeper.Served> served() {
+        return states.values().stream()
+                .filter(state -> GroupRules.standing(state, around.self(), around.boot()) == GroupRules.Standing.HOLDS
+                        && state.openOperation().isEmpty())
+                .flatMap(state -> state.definition().stream())
+                .filter(group -> !group.volumes().isEmpty())
+                .map(group -> new UserKeeper.Served(
+                        group.name(),
+                        Path.of(Planner.state(
+                                group,
+                                volume -> around.host()
+                                        .mountPoint(group.name(), volume)
+                                        .toString())),
+                        group.users()))
+                .collect(Collectors.toSet());
     }
 
     /** Starts the self-tests that a new definition needs. The status reports their results, and any error. */

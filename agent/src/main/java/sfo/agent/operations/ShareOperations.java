@@ -58,6 +58,9 @@ public interface ShareOperations {
     /** The body lists each selected {@link AuditEvent}. */
     CompletionStage<Answer> audit(String group, AuditEvent.Query query);
 
+    /** Whether this {@link OpenFile#path} exists on the active appliance. Blocks. */
+    boolean exists(String group, String path);
+
     /** Disconnects the SMB clients that have this {@link OpenFile#path} open. */
     CompletionStage<Answer> closeFile(String group, String path, Operator by);
 

@@ -946,7 +946,8 @@ class CommandRunnerTest {
     }
 
     static Stream<String> everyVerbThatEnds() {
-        // Left out: watch never exits; apply, restore, target import, support-bundle and user passwd need files and
+        // Left out: watch never exits; apply, restore, target import, support-bundle, user import and user passwd need
+        // files and
         // have their own tests; the others in this set need no agent.
         Set<String> apart = Set.of(
                 "watch",
@@ -961,6 +962,7 @@ class CommandRunnerTest {
                 "restore",
                 "target import",
                 "support-bundle",
+                "user import",
                 "user passwd");
         return everyVerb().filter(verb -> !LEAD_TO_OTHERS.contains(verb) && !apart.contains(verb));
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -38,6 +39,7 @@ import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.operations.VolumeOperations;
 import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.GroupSetting;
+import sfo.agent.rules.definition.UserImportRules;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.AuditEvent;
@@ -66,6 +68,7 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.UnixAccounts;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.TiebreakerRequest.Login;
 import sfo.testing.Make;
@@ -573,8 +576,8 @@ public final class FakeOperations
         return CompletableFuture.completedFuture(Answer.done(
                 "",
                 List.of(
-                        new UserView("alice", Optional.of(alice), Optional.of(true)),
-                        new UserView("bob", Optional.empty(), Optional.of(true)))));
+                        new UserView("alice", Optional.of(alice), Optional.of(true), false),
+                        new UserView("bob", Optional.empty(), Optional.of(true), false))));
     }
 
     @Override
@@ -597,6 +600,33 @@ public final class FakeOperations
     public CompletionStage<Answer> changeGroups(
             String group, String user, Map<String, Optional<Long>> joined, List<String> left, Requests.Operator by) {
         return act(user + " joins " + joined + " and leaves " + left, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> setDisabled(String group, String user, boolean disabled, Requests.Operator by) {
+        return act((disabled ? "disable " : "enable ") + user, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> checkImport(String group, List<UserImportRules.Row> rows) {
+        UserImportRules.Plan plan = UserImportRules.plan(G1, rows, new UnixAccounts(List.of(), List.of()), List.of(G1));
+        return completedFuture(Answer.done("", new UserOperations.Import(plan, Set.of())));
+    }
+
+    @Override
+    public CompletionStage<Answer> importUsers(
+            UserImportRules.Plan plan, Map<GroupUser, String> passwords, Requests.Operator by) {
+        return act(
+                passwords.entrySet().stream()
+                        .map(user -> user.getKey().name() + "," + user.getValue())
+                        .sorted()
+                        .toList(),
+                by);
+    }
+
+    @Override
+    public boolean exists(String group, String path) {
+        return !path.endsWith("mistyped");
     }
 
     @Override

@@ -45,7 +45,7 @@ class ManualTest {
 
     /** These commands need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
     private static final Pattern PARSED_ONLY = Pattern.compile(
-            ".* --tiebreaker-credentials .*|sfo user add (?!.* --no-password).*|sfo (init|join)( .*)?|sfo (apply|restore|snapshot|share import|target import|group replace|backup export|backup restore|support-bundle) .*");
+            ".* --tiebreaker-credentials .*|sfo user add (?!.* --no-password).*|sfo (init|join)( .*)?|sfo (apply|restore|snapshot|share import|user import|target import|group replace|backup export|backup restore|support-bundle) .*");
 
     @Test
     void readmeHasAtMostAThousandWords() throws IOException {

@@ -135,10 +135,11 @@ class OfficeOptionsTest {
     void closingSaysWhoLosesWhat() {
         assertThat(console.types(agent, "share close g1 tank/docs/offer.docx --dry-run"))
                 .isZero();
-        assertThat(console.types(agent, "share close g1 tank/docs/none -y")).isZero();
+        assertThat(console.types(agent, "share close g1 tank/docs/closed -y")).isZero();
+        assertThat(console.types(agent, "share close g1 tank/docs/mistyped -y")).isEqualTo(2);
 
         assertThat(console.out.toString())
-                .contains("alice at 10.77.0.21", "up to 1 other", "SMB client has tank/docs/none open")
+                .contains("alice at 10.77.0.21", "up to 1 other", "SMB client has tank/docs/closed open")
                 .doesNotContain("bob");
         assertThat(agent.asked).isEmpty();
     }

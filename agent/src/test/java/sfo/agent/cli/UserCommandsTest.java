@@ -92,4 +92,40 @@ class UserCommandsTest {
                 .containsPattern("alice +70000 +alice:70000 staff:70001 +set")
                 .contains("(added with smbpasswd)");
     }
+
+    @Test
+    void anImportSavesRandomPasswordsInANewPrivateFileBeforeItSetsThem() throws IOException {
+        Path file = Files.writeString(directory.resolve("staff.csv"), "name,password\nann,hunter2\nbob,\n");
+        Path saved = directory.resolve("staff-passwords.csv");
+        String command = "user import g1 " + file;
+        FakeConsole script = FakeConsole.script();
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+        assertThat(script.types(agent, command)).isEqualTo(2);
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        assertThat(script.types(agent, command + " --dry-run")).isZero();
+        assertThat(script.types(agent, command + " --save-passwords " + file)).isEqualTo(2);
+        assertThat(script.types(agent, command + " --save-passwords " + directory + "/no/file"))
+                .isEqualTo(2);
+        assertThat(saved).doesNotExist();
+        assertThat(agent.asked).isEmpty();
+
+        assertThat(script.types(agent, command + " --json")).isZero();
+        List<String> lines = Files.readAllLines(saved);
+        assertThat(lines).hasSize(2).last().asString().matches("bob,\\w{4}(-\\w{4}){3}");
+        assertThat(Files.getPosixFilePermissions(saved)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        assertThat(agent.asked).containsExactly(List.of("ann,hunter2", lines.getLast()));
+        assertThat(script.out.toString() + script.err)
+                .doesNotContain("hunter2", lines.getLast().substring(4));
+    }
+
+    @Test
+    void setMakesOneKindOfChange() {
+        FakeConsole script = FakeConsole.script();
+        for (String options : List.of("", " --disable --enable", " --disable --group staff")) {
+            assertThat(script.types(agent, "user set g1 alice" + options)).isEqualTo(2);
+        }
+        assertThat(script.types(agent, "user set g1 alice --disable")).isZero();
+        assertThat(script.types(agent, "user set g1 alice --enable")).isZero();
+        assertThat(agent.asked).containsExactly("disable alice", "enable alice");
+    }
 }

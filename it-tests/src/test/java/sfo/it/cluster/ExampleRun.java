@@ -28,7 +28,7 @@ public final class ExampleRun {
         ZFS(".*zfs.*"),
         DISKS(".*( --backing |--shared|--btrfs).*"),
         NETWORKS(".*(fo1|--tiebreaker).*"),
-        REAL_SERVERS("(user|drill|restore|target import) .*|snapshot restore .* --from .*"),
+        REAL_SERVERS("(user|drill|restore|target import|share close) .*|snapshot restore .* --from .*"),
         SIMULATED(".*");
 
         private final String pattern;

@@ -13,9 +13,11 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.agent.cli.apply.ApplyPlan;
+import sfo.agent.cli.share.UserSheet;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.ImportRules;
 import sfo.agent.rules.definition.TargetImportRules;
+import sfo.agent.rules.definition.UserImportRules;
 import sfo.config.load.Settings;
 import sfo.config.load.SettingsFile;
 import sfo.config.load.StandaloneFile;
@@ -39,6 +41,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
+import sfo.protocol.model.UnixAccounts;
 import sfo.protocol.model.Volume;
 
 /** Fuzz targets for the file parsers. Each target also runs the rules that use the parsed result. */
@@ -101,6 +104,11 @@ final class FileParsers {
         TargetImporter importer = TargetImporter.read(List.of(file("targets/input", input)));
         new TargetImportRules(List.of(GROUP), ROOTS, (volume, path) -> Optional.of(1L << 30), () -> "0123456789abcdef")
                 .decide(GROUP, importer.found(), importer.skipped());
+    }
+
+    static void users(byte[] input) {
+        UserImportRules.plan(
+                GROUP, UserSheet.parse(input).rows(), new UnixAccounts(List.of(), List.of()), List.of(GROUP));
     }
 
     static void groupFile(byte[] input) throws IOException {

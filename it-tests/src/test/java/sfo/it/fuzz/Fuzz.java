@@ -59,6 +59,7 @@ public final class Fuzz {
             Map.entry("ganesha", new Target(FileParsers::shares, Invalid.class)),
             Map.entry("tgt", new Target(FileParsers::targets, Invalid.class)),
             Map.entry("targetcli", new Target(FileParsers::targets, Invalid.class)),
+            Map.entry("user-sheet", new Target(FileParsers::users, Invalid.class)),
             Map.entry("apply", new Target(FileParsers::groupFile, SettingsErrors.class)),
             Map.entry("copy-manifest", new Target(input -> CopyManifest.parse(text(input)), Invalid.class)),
             Map.entry("copy-property", new Target(input -> ManifestProperties.unpack(text(input)), Invalid.class)),

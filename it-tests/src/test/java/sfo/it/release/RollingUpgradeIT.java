@@ -2,6 +2,7 @@ package sfo.it.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +70,15 @@ class RollingUpgradeIT extends Scenario {
         releasedClient(release, b, 0, "undo demo");
         cluster.awaitMirrors(a, b);
         writer.awaitWrite();
+
+        if (first.equals(a)) {
+            // Every host has this account, so the appliances' common /etc is not changed.
+            a.sfo.must("user add demo daemon --no-password");
+            a.sfo.refused("UPGRADE-NEEDED", "user set demo daemon --disable");
+            a.sfo.refused(
+                    "UPGRADE-NEEDED",
+                    "user import demo " + Files.writeString(cluster.folder().resolve("staff.csv"), "name\ndaemon\n"));
+        }
 
         String create = "group create other --member a --member b --home " + first
                 + " --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24 --gateway 10.77.0.254 -y";

@@ -70,7 +70,7 @@ class HelpExamplesIT extends Scenario {
         examples.standIn("*.exports", "more.exports");
         a.sfo.must("share create g1 docs --nfs --client 10.77.0.0/24");
         examples.run(a, "share create", "share import", "share list", "share show", "share usage", "share set");
-        examples.run(a, "share close", "share reopen", "share end-grace", "clients", "audit");
+        examples.run(a, "share reopen", "share end-grace", "clients", "audit");
     }
 
     private void targets() throws IOException {

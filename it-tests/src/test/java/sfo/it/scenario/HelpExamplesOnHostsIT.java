@@ -44,7 +44,10 @@ class HelpExamplesOnHostsIT extends Scenario {
         examples.standIn("passwd g1 alice", "passwd g1 alice" + password);
         // The hosts have this machine's accounts, of which one may have the example's ID.
         examples.standIn("--uid 1001", "--uid 4001");
-        examples.run(a, "user add", "user passwd", "user set", "user list", "user remove", "target import");
+        a.sh("echo 'name\ncarol' >" + cluster.folder()
+                + "/staff.csv; install -D /dev/null /srv/sfo/g1/tank/sales/offer.docx");
+        examples.run(a, "user add", "user import", "user passwd", "user set", "user list", "user remove");
+        examples.run(a, "share close", "target import");
         cluster.awaitReady(a);
         examples.run(b, "drill");
 

@@ -161,8 +161,6 @@ class UsersIT extends Scenario {
     private void importedUserKeepsItsSid() {
         a.sh("useradd -u 4001 old; " + ADD_TO_OLD_PASSDB + " -U 1234");
         String command = "user add demo old --passdb /run/old.tdb --server-sid S-1-5-21-11-22-33";
-        assertRefused(command, "has another SID");
-        a.sfo.must("share destroy demo s -y");
         a.sfo.must(command);
         a.sfo.must("share create demo team --smb");
         cluster.awaitReady(a);

@@ -2,6 +2,7 @@ package sfo.ops.api;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import sfo.protocol.model.GroupUser;
@@ -54,10 +55,31 @@ public interface UserAccounts {
             throws HostException;
 
     /**
-     * Gives the group's SMB server this SID. A different existing SID is replaced only if the server is stopped and has
-     * no users.
+     * Durably stores the hashes of passwords for {@link #settle}. They take effect together, once the group has all of
+     * these users. Until then, they are kept only while this agent runs, and until {@link #abandonPasswords}.
+     *
+     * @throws HostException if other passwords are still staged
      */
-    void setServerSid(String group, Path state, String sid, Call call) throws HostException;
+    void stagePasswords(String group, Path state, Map<GroupUser, String> passwords, Call call) throws HostException;
+
+    /** Lets {@link #settle} discard the staged passwords, if the group lacks their users. */
+    void abandonPasswords(Path state);
+
+    /**
+     * Makes the group's Samba database agree with its users: sets the staged passwords of those who have none, applies
+     * {@link GroupUser#disabled}, and ends the sessions of the disabled users.
+     *
+     * @param users all users of the group
+     */
+    void settle(String group, Path state, List<GroupUser> users, Call call) throws HostException;
+
+    /**
+     * Gives the group's SMB server this SID, and restarts the server if that is a change.
+     *
+     * @param volumes the mount points of the group's volumes
+     * @throws HostException if a Windows ACL names an account by the present SID
+     */
+    void setServerSid(String group, Path state, List<Path> volumes, String sid, Call call) throws HostException;
 
     /** Deletes a user from the group's Samba database, if it is there, and ends its sessions. */
     void removePassword(String group, Path state, String user, Call call) throws HostException;

@@ -59,7 +59,10 @@ final class StockClients {
     List<Share> list(AnsweringShares verified, Optional<Path> smbState, Call call) throws HostException {
         List<String> users = new ArrayList<>();
         if (smbState.isPresent() && !group.users().isEmpty()) {
-            group.users().stream().map(GroupUser::name).forEach(users::add);
+            group.users().stream()
+                    .filter(GroupUser::mayLogOn)
+                    .map(GroupUser::name)
+                    .forEach(users::add);
             users.retainAll(passwords.users(verified.group(), smbState.get(), call));
         }
         List<Share> denied = new ArrayList<>();

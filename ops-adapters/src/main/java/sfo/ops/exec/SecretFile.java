@@ -1,11 +1,15 @@
 package sfo.ops.exec;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
@@ -35,7 +39,7 @@ public final class SecretFile {
     /** @throws HostException if the file is unreadable or accessible to others; the message never quotes its content */
     public static List<String> lines(Path file) throws HostException {
         try {
-            if (!OWNER_ONLY.containsAll(Files.getPosixFilePermissions(file))) {
+            if (!isPrivate(file)) {
                 throw new HostException(file + " is accessible to other users; run: chmod 600 " + file);
             }
             // Reading a pipe could block forever.
@@ -54,6 +58,25 @@ public final class SecretFile {
         } catch (IOException e) {
             throw new HostException("cannot read the secrets in " + file + ": " + e, e);
         }
+    }
+
+    /** Creates the file durably, or leaves none. Never overwrites a file, and never follows a link. */
+    public static void create(Path file, String text) throws IOException {
+        FileChannel channel = FileChannel.open(
+                file,
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.SYNC),
+                PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+        try (OutputStream out = Channels.newOutputStream(channel)) {
+            out.write(text.getBytes(StandardCharsets.UTF_8));
+            Durable.sync(file.toAbsolutePath().resolveSibling(""));
+        } catch (IOException e) {
+            Files.delete(file);
+            throw e;
+        }
+    }
+
+    public static boolean isPrivate(Path file) throws IOException {
+        return OWNER_ONLY.containsAll(Files.getPosixFilePermissions(file));
     }
 
     /** Replaces the file atomically and durably. Other users can never read it. */

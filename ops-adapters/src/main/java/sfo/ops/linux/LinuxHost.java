@@ -200,7 +200,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
         kernelNfs = new KernelNfsAdapter(exec, servers);
         kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));
         domains = new DomainMember(exec, servers);
-        users = new LinuxUsers(exec, servers, restores::onStateChanged);
+        users = new LinuxUsers(exec, servers, restores);
         drills = new ReplicaDrills(new ReplicaDrills.Parts(
                 exec,
                 mirror::copy,

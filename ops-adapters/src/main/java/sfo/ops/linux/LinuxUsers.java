@@ -6,12 +6,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.UserAccounts;
 import sfo.ops.exec.Exec;
+import sfo.ops.replaced.RestoreGuards;
 import sfo.ops.server.GroupServers;
 import sfo.ops.share.nfs.NfsGroupCache;
 import sfo.ops.share.smb.SmbClients;
@@ -19,7 +19,7 @@ import sfo.ops.share.smb.SmbPasswords;
 import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.UnixAccounts;
 
-/** Manages Unix accounts with the shadow tools, so that {@code chown} and {@code ls} on the appliance know them. */
+/** Manages local Unix accounts, so that {@code chown} and {@code ls} on the appliance know them. */
 final class LinuxUsers implements UserAccounts {
     /** The exit code of getent when a key is not found. */
     private static final int NOT_FOUND = 2;
@@ -30,13 +30,12 @@ final class LinuxUsers implements UserAccounts {
     private final Exec exec;
     private final GroupServers servers;
     private final SmbPasswords passwords;
-    private final Consumer<Path> onChanged;
+    private final RestoreGuards restores;
     /** The memberships that have changed, but that the running servers may not apply yet. */
     private final Set<SmbClients.Membership> pending = new HashSet<>();
 
-    /** @param onChanged called with the state directory after the databases in it have changed */
-    LinuxUsers(Exec exec, GroupServers servers, Consumer<Path> onChanged) {
-        this.onChanged = onChanged;
+    LinuxUsers(Exec exec, GroupServers servers, RestoreGuards restores) {
+        this.restores = restores;
         this.exec = exec;
         this.servers = servers;
         this.passwords = new SmbPasswords(exec, servers);
@@ -87,29 +86,26 @@ final class LinuxUsers implements UserAccounts {
         UnixAccounts present =
                 lookUp(Stream.concat(users.stream(), removed.stream()).toList(), call);
         List<String> failures = new ArrayList<>();
+        AccountFiles files = new AccountFiles(present, COMMENT);
         for (GroupUser user : users) {
-            List<String> conflicts = present.conflicts(user);
+            List<String> conflicts = files.accounts().conflicts(user);
             failures.addAll(conflicts);
-            if (conflicts.isEmpty() && !present.has(user)) {
-                try {
-                    create(user, lookUp(List.of(user), call), call);
-                } catch (HostException e) {
-                    failures.add(String.valueOf(e.getMessage()));
-                }
+            if (conflicts.isEmpty()) {
+                files.add(user);
+                user.supplementaryGroups().forEach(group -> files.setMember(user.name(), group, true));
+                user.formerGroups().forEach(group -> files.setMember(user.name(), group, false));
             }
         }
         for (GroupUser user : removed) {
             if (present.user(user.name())
-                            .filter(account -> account.uid() == user.uid())
-                            .isPresent()
-                    && user.formerGroups().stream().anyMatch(group -> present.isMember(user.name(), group))) {
-                try {
-                    leaveFormerGroups(user, lookUp(List.of(user), call), call);
-                } catch (HostException e) {
-                    failures.add(String.valueOf(e.getMessage()));
-                }
+                    .filter(account -> account.uid() == user.uid())
+                    .isPresent()) {
+                user.formerGroups().forEach(group -> files.setMember(user.name(), group, false));
             }
         }
+        files.write(Path.of("/etc"), pending::add, call)
+                .forEach(group -> failures.add(
+                        "Unix group " + group + " is not in /etc/group, so its members cannot be changed"));
         if (!pending.isEmpty()) {
             new SmbClients(exec, servers).apply(pending, call);
             NfsGroupCache.purge(exec, servers, call);
@@ -120,55 +116,10 @@ final class LinuxUsers implements UserAccounts {
         }
     }
 
-    private void create(GroupUser user, UnixAccounts present, Call call) throws HostException {
-        for (Map.Entry<String, Long> group : user.groups().entrySet()) {
-            if (present.group(group.getKey()).isEmpty()) {
-                exec.need(call, "groupadd", "--gid", group.getValue().toString(), group.getKey());
-            }
-        }
-        if (present.user(user.name()).isEmpty()) {
-            // The account has no Unix password, shell or home directory. --system also keeps it from getting
-            // subordinate IDs.
-            exec.need(
-                    call,
-                    "useradd",
-                    "--system",
-                    "--no-log-init",
-                    "--no-create-home",
-                    "--home-dir",
-                    "/nonexistent",
-                    "--shell",
-                    "/usr/sbin/nologin",
-                    "--comment",
-                    COMMENT,
-                    "--uid",
-                    Long.toString(user.uid()),
-                    "--gid",
-                    Long.toString(user.gid()),
-                    user.name());
-        }
-        for (String group : user.supplementaryGroups()) {
-            if (!present.isMember(user.name(), group)) {
-                exec.need(call, "gpasswd", "--add", user.name(), group);
-                pending.add(new SmbClients.Membership(user.name(), group, true));
-            }
-        }
-        leaveFormerGroups(user, present, call);
-    }
-
-    private void leaveFormerGroups(GroupUser user, UnixAccounts present, Call call) throws HostException {
-        for (String group : user.formerGroups()) {
-            if (present.isMember(user.name(), group)) {
-                exec.need(call, "gpasswd", "--delete", user.name(), group);
-                pending.add(new SmbClients.Membership(user.name(), group, false));
-            }
-        }
-    }
-
     @Override
     public void setPassword(String group, Path state, String user, String password, Call call) throws HostException {
         passwords.set(group, state, user, password, call);
-        onChanged.accept(state);
+        restores.onStateChanged(state);
     }
 
     @Override
@@ -180,19 +131,39 @@ final class LinuxUsers implements UserAccounts {
     public void copyPassword(Path database, boolean keepRid, String group, Path state, String user, Call call)
             throws HostException {
         passwords.copy(database, keepRid, group, state, user, call);
-        onChanged.accept(state);
+        restores.onStateChanged(state);
     }
 
     @Override
-    public void setServerSid(String group, Path state, String sid, Call call) throws HostException {
-        passwords.setSid(group, state, sid, call);
-        onChanged.accept(state);
+    public void stagePasswords(String group, Path state, Map<GroupUser, String> staged, Call call)
+            throws HostException {
+        passwords.stage(group, state, staged, call);
+    }
+
+    @Override
+    public void abandonPasswords(Path state) {
+        passwords.abandon(state);
+    }
+
+    @Override
+    public void settle(String group, Path state, List<GroupUser> users, Call call) throws HostException {
+        if (passwords.settle(group, state, users, call)) {
+            restores.onStateChanged(state);
+        }
+    }
+
+    @Override
+    public void setServerSid(String group, Path state, List<Path> volumes, String sid, Call call) throws HostException {
+        if (passwords.setSid(group, state, volumes, sid, call)) {
+            restores.onStateChanged(state);
+            restores.restartSmb(group, call);
+        }
     }
 
     @Override
     public void removePassword(String group, Path state, String user, Call call) throws HostException {
         passwords.remove(group, state, user, call);
-        onChanged.accept(state);
+        restores.onStateChanged(state);
     }
 
     @Override

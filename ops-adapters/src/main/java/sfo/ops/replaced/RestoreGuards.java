@@ -270,6 +270,19 @@ public final class RestoreGuards implements Restores, AutoCloseable {
                         + String.join(", ", originals);
     }
 
+    /** Restarts the group's SMB server if it runs, and waits until it serves again. */
+    public void restartSmb(String group, Call call) throws HostException {
+        if (!servers.processes(servers.server(group, "smb")).isEmpty()) {
+            OpenedPaths opened = opened(group, Share.Protocol.SMB);
+            opened.requestRestart();
+            probeUntil(
+                    group,
+                    () -> !opened.isRestarting(),
+                    "restarting the SMB server",
+                    call.atMost(Duration.ofMinutes(2)));
+        }
+    }
+
     private void probeUntil(String group, BooleanSupplier done, String doing, Call call) throws HostException {
         while (!done.getAsBoolean()) {
             call.check(doing + "; see: sfo status " + group);

@@ -16,6 +16,10 @@ public enum Feature {
     STATED_ACCESS,
     /** On request, the agent's survey tests its access to the destinations of jobs. */
     DESTINATION_CHECKS,
+    /** The agent stores and applies {@link GroupUser#disabled}. */
+    DISABLED_USERS,
+    /** After a failover, the agent completes an import of users that was interrupted. */
+    USER_IMPORT,
     /** The agent applies the options of {@link OfficeShares}, and stores {@link ServerSettings#names}. */
     OFFICE_SHARES;
 

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -18,6 +19,7 @@ import java.util.regex.Pattern;
  * @param groups the ID of each Unix group of the user, by name
  * @param formerGroups the Unix groups that the user was taken out of; members remove these memberships and no others
  * @param adoptedGroups those of {@code groups} that the Unix account had before it became a user, and keeps afterwards
+ * @param disabled empty if the user was never disabled or enabled; its flag in Samba's database is then left as it is
  */
 public record GroupUser(
         String name,
@@ -29,7 +31,9 @@ public record GroupUser(
         List<String> formerGroups,
 
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<String> adoptedGroups) {
+        List<String> adoptedGroups,
+
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Boolean> disabled) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_.-]{0,31}");
     private static final long NOBODY = 65_534;
 
@@ -41,6 +45,16 @@ public record GroupUser(
         if (!groups.containsKey(primaryGroup)) {
             throw new Invalid("primary group", primaryGroup, "one of " + String.join(", ", groups.keySet()));
         }
+    }
+
+    public GroupUser(
+            String name,
+            long uid,
+            String primaryGroup,
+            Map<String, Long> groups,
+            List<String> formerGroups,
+            List<String> adoptedGroups) {
+        this(name, uid, primaryGroup, groups, formerGroups, adoptedGroups, Optional.empty());
     }
 
     /** A user who got all of its Unix groups from the agent. */
@@ -88,7 +102,15 @@ public record GroupUser(
     }
 
     public GroupUser withFormerGroups(List<String> changed) {
-        return new GroupUser(name, uid, primaryGroup, groups, changed, adoptedGroups);
+        return new GroupUser(name, uid, primaryGroup, groups, changed, adoptedGroups, disabled);
+    }
+
+    public GroupUser withDisabled(Optional<Boolean> changed) {
+        return new GroupUser(name, uid, primaryGroup, groups, formerGroups, adoptedGroups, changed);
+    }
+
+    public boolean mayLogOn() {
+        return !disabled.orElse(false);
     }
 
     /** The other groups, sorted. */

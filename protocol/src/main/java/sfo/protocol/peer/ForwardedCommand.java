@@ -44,6 +44,11 @@ public record ForwardedCommand(String id, Optional<Start> start, long received, 
         ASK_SECRET,
         /** Asks for the file whose absolute path is the event's text. */
         FILE,
+        /**
+         * Asks to create a secret file. The text is its absolute path, a zero and its content. The reply's text is the
+         * error, or an empty string. Only commands that the previous release lacks can use this.
+         */
+        SAVE,
         /** The last event. Its text is the exit code. */
         EXIT
     }

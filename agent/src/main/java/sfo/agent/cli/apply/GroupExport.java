@@ -119,7 +119,8 @@ public final class GroupExport {
                         "groups",
                         groups.entrySet().stream()
                                 .map(group -> group.getKey() + ":" + group.getValue())
-                                .toList());
+                                .toList())
+                .put("disabled", !user.mayLogOn());
     }
 
     static Entry of(Share share) {

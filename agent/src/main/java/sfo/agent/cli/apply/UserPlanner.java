@@ -26,6 +26,7 @@ record UserPlanner(ApplyPlan plan) {
         Optional<Integer> uid = Values.number(object, "uid");
         List<String> groups = object.values("groups", UserPlanner::unixGroup);
         Optional<String> password = object.value("password-file", Values::absolutePath);
+        Optional<Boolean> disabled = Values.flag(object, "disabled");
         Optional<GroupUser> existing = plan.draft.users().stream()
                 .filter(user -> user.name().equals(name))
                 .findFirst();
@@ -52,6 +53,20 @@ record UserPlanner(ApplyPlan plan) {
                             .with("password", password.orElse(""))
                             .with("no-password", password.isEmpty()));
                 }));
+        plan.ifValid(
+                object,
+                () -> planDisabled(
+                        name, existing.filter(user -> !user.mayLogOn()).isPresent(), disabled));
+    }
+
+    /** A file that is older than the disabling must not let a user back in, unless it is applied with --prune. */
+    private void planDisabled(String name, boolean disabled, Optional<Boolean> stated) {
+        boolean wanted = stated.orElseGet(() -> disabled && !plan.removes("the disabling of user " + name));
+        if (wanted != disabled && plan.faulty.isEmpty()) {
+            plan.draft = UserRules.withDisabled(plan.draft, name, wanted);
+            stated.ifPresent(any -> plan.differs(Action.UPDATE, "user " + name, wanted ? "is disabled" : "is enabled"));
+            plan.run(new Arguments("user set", plan.name, name).with(wanted ? "disable" : "enable", true));
+        }
     }
 
     private static String unixGroup(String text) {

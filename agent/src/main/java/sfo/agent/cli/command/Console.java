@@ -1,8 +1,11 @@
 package sfo.agent.cli.command;
 
+import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import sfo.ops.exec.SecretFile;
 
 /** The user's terminal for one command. Any method may block on a slow reader, so actors must not call them. */
 public interface Console {
@@ -31,6 +34,16 @@ public interface Console {
     /** The local path of a file that the operator has named. The file need not exist. */
     default Path file(String name) {
         return folder().resolve(name);
+    }
+
+    /** Creates a file with mode 0600 where the operator typed the command. Never overwrites one. */
+    default void save(String name, String secret) throws IOException {
+        try {
+            SecretFile.create(file(name), secret);
+        } catch (FileSystemException e) {
+            // The message of some is only the path.
+            throw new IOException(e.toString(), e);
+        }
     }
 
     void out(String text);

@@ -8,11 +8,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.OnGroup;
-import sfo.agent.cli.command.Session;
 import sfo.agent.cli.render.Render;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.OpenFile;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.ShellWord;
 
 /** {@code sfo share close}. */
@@ -40,6 +40,12 @@ final class CloseFile extends OnGroup {
         List<OpenFile> holders =
                 open.stream().filter(file -> file.path().equals(path)).toList();
         if (holders.isEmpty()) {
+            if (!operations().shares().exists(group, path)) {
+                throw Invalid.notFound(
+                        "file",
+                        path,
+                        "VOLUME/PATH of an existing file; for the open files, run: sfo clients " + group + " --files");
+            }
             return Answer.done("no SMB client has " + ShellWord.of(path)
                     + " open; for the open files, run: sfo clients " + group + " --files");
         }
@@ -55,9 +61,8 @@ final class CloseFile extends OnGroup {
         if (dryRun.on) {
             return DryRun.of(this, group, plan);
         }
-        return confirmed(plan + " Continue?")
-                ? await(operations().shares().closeFile(group, path, operator()))
-                : Session.unchanged();
+        return ifConfirmed(
+                plan + " Continue?", () -> await(operations().shares().closeFile(group, path, operator())));
     }
 
     private static String client(OpenFile file) {

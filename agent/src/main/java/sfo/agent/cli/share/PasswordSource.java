@@ -15,7 +15,7 @@ import sfo.protocol.model.SavedText;
 /** The option that says where to read a new password from. The password itself is never passed on the command line. */
 final class PasswordSource {
     /** Samba's limit on the length of a password. */
-    private static final int MAX_BYTES = 255;
+    static final int MAX_BYTES = 255;
 
     @Option(
             names = "--password",
@@ -80,14 +80,18 @@ final class PasswordSource {
     /** Removes a byte order mark and a carriage return. Spaces are part of the password. */
     private static String valid(String line) {
         String password = SavedText.clean(line).replaceFirst("\n$", "");
-        if (password.isEmpty()
-                || password.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES
-                || password.chars().anyMatch(Character::isISOControl)) {
+        if (!isValid(password)) {
             throw Invalid.option(
                     "--password",
                     "expected a password of 1 to " + MAX_BYTES
                             + " bytes without control characters. No changes were made.");
         }
         return password;
+    }
+
+    static boolean isValid(String password) {
+        return !password.isEmpty()
+                && password.getBytes(StandardCharsets.UTF_8).length <= MAX_BYTES
+                && password.chars().noneMatch(Character::isISOControl);
     }
 }

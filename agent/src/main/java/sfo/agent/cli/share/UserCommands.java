@@ -37,6 +37,7 @@ import sfo.protocol.model.Names;
         description = "Manage the users of a group's shares. They have the same IDs on every member.",
         subcommands = {
             UserCommands.Add.class,
+            UserImport.class,
             UserCommands.Passwd.class,
             UserCommands.SetVerb.class,
             UserCommands.ListVerb.class,
@@ -76,7 +77,7 @@ public final class UserCommands extends CommandGroup {
         }
     }
 
-    private static Map<String, Optional<Long>> unixGroups(List<String> values) {
+    static Map<String, Optional<Long>> unixGroups(List<String> values) {
         Map<String, Optional<Long>> groups = new TreeMap<>();
         for (String value : values) {
             Matcher parts = GROUP.matcher(value);
@@ -137,7 +138,7 @@ public final class UserCommands extends CommandGroup {
                 paramLabel = "SID",
                 description =
                         "With --passdb: the other server's SID, as shown there by: net getlocalsid. The user keeps its"
-                                + " SID, so that Windows ACLs stay valid. Use it for the group's first user, before its first SMB share.")
+                                + " SID, so that Windows ACLs stay valid. If the group has another SID, its SMB server restarts. That is refused if an ACL on its volumes already uses that SID.")
         @Nullable
         String serverSid;
 
@@ -196,8 +197,14 @@ public final class UserCommands extends CommandGroup {
 
     @Command(
             name = "set",
-            description = "Change a user's Unix groups on every member. Its SMB clients reconnect.",
-            footer = {"", "Example: sfo user set g1 alice --group finance --remove-group staff"})
+            description =
+                    "Change a user's Unix groups on every member, or disable or enable the user. After a change of groups, its SMB clients reconnect.",
+            footer = {
+                "",
+                "Examples:",
+                "  sfo user set g1 alice --group finance --remove-group staff",
+                "  sfo user set g1 alice --disable"
+            })
     static final class SetVerb extends OnUser {
 
         @Option(
@@ -214,12 +221,37 @@ public final class UserCommands extends CommandGroup {
                 description = "Remove the user from this Unix group. Can be repeated.")
         List<String> left = new ArrayList<>();
 
+        @Option(
+                names = "--disable",
+                description =
+                        "Refuse the user's SMB logons, and end its sessions. Its files, groups and password are kept.")
+        boolean disable;
+
+        @Option(names = "--enable", description = "Let a disabled user log on again.")
+        boolean enable;
+
         @Override
         protected Answer run() {
             validate();
-            if (joined.isEmpty() && left.isEmpty()) {
-                throw new Session.Usage("nothing to change: expected --group or --remove-group");
+            boolean groups = !joined.isEmpty() || !left.isEmpty();
+            if (Stream.of(groups, disable, enable).filter(given -> given).count() != 1) {
+                throw new Session.Usage("expected one change: --group and --remove-group, or --disable, or --enable");
             }
+            if (groups) {
+                return changeGroups();
+            }
+            return dryRun.on
+                    ? DryRun.of(
+                            this,
+                            group,
+                            d -> UserRules.withDisabled(d, name, disable),
+                            disable
+                                    ? "Disable user " + name + " and end its SMB sessions. Its files are kept."
+                                    : "Enable user " + name + ".")
+                    : await(operations().users().setDisabled(group, name, disable, operator()));
+        }
+
+        private Answer changeGroups() {
             if (dryRun.on) {
                 return preview(
                         operations().users().checkGroups(group, name, unixGroups(joined), left),
@@ -258,7 +290,8 @@ public final class UserCommands extends CommandGroup {
                                 .map(account -> Long.toString(account.uid()))
                                 .orElse("-"),
                         user.account().map(ListVerb::groups).orElse("(added with smbpasswd)"),
-                        user.password().map(set -> set ? "set" : "none").orElse("unknown"));
+                        user.password().map(set -> set ? "set" : "none").orElse("unknown")
+                                + (user.disabled() ? " (disabled)" : ""));
             }
             return table.text(width());
         }

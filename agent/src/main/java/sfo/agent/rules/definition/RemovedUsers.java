@@ -85,14 +85,40 @@ public final class RemovedUsers {
     }
 
     /**
-     * A definition with the user, with and without its other Unix groups. A member reports every entry as missing only if
-     * it lacks the account itself.
+     * A definition with each user, with and without its other Unix groups. A member reports every entry as missing only if
+     * it lacks the accounts themselves.
      */
-    public static GroupDefinition probe(GroupDefinition group, GroupUser user) {
-        Map<String, Long> primary = Map.of(user.primaryGroup(), user.gid());
-        GroupUser bare = new GroupUser(user.name(), user.uid(), user.primaryGroup(), primary, List.of());
+    public static GroupDefinition probe(GroupDefinition group, List<GroupUser> users) {
         return group.withShares(List.of())
-                .withUsers(Stream.of(user, bare).distinct().toList());
+                .withUsers(users.stream()
+                        .flatMap(user -> Stream.of(user, bare(user)))
+                        .distinct()
+                        .toList());
+    }
+
+    private static GroupUser bare(GroupUser user) {
+        return new GroupUser(
+                user.name(), user.uid(), user.primaryGroup(), Map.of(user.primaryGroup(), user.gid()), List.of());
+    }
+
+    /** Whether only another member could have the user's account. */
+    public static boolean isNew(GroupUser user, UnixAccounts here, List<GroupDefinition> known) {
+        return here.user(user.name()).isEmpty()
+                && UserRules.everyone(known).stream()
+                        .noneMatch(other -> other.name().equals(user.name()) && other.uid() == user.uid());
+    }
+
+    /** Whether {@link #needAbsent} would pass for each user of this {@link #probe}. */
+    public static boolean areAbsent(GroupDefinition probe, List<GroupDefinition> known, List<SurveyView> surveys) {
+        return surveys.stream()
+                        .allMatch(survey ->
+                                missing(survey.findings()) == probe.users().size())
+                && probe.users().stream()
+                        .allMatch(user -> named(known, user.name()).findAny().isEmpty());
+    }
+
+    private static long missing(List<Reason> findings) {
+        return findings.stream().filter(ReasonCode.ACCOUNT_MISSING::isOf).count();
     }
 
     /**
@@ -107,18 +133,14 @@ public final class RemovedUsers {
             Requests.NewUser asked,
             List<GroupDefinition> known,
             List<SurveyView> surveys) {
-        int entries = probe(group, user).users().size();
+        int entries = probe(group, List.of(user)).users().size();
         Optional<GroupUser> removed = named(known, user.name()).reduce((earlier, later) -> later);
         for (String member : group.members()) {
             Optional<List<Reason>> findings = surveys.stream()
                     .filter(survey -> survey.appliance().equals(member))
                     .map(SurveyView::findings)
                     .findFirst();
-            if (findings.stream()
-                            .flatMap(List::stream)
-                            .filter(ReasonCode.ACCOUNT_MISSING::isOf)
-                            .count()
-                    == entries) {
+            if (missing(findings.orElse(List.of())) == entries) {
                 continue;
             }
             if (removed.isPresent()) {

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -73,6 +74,7 @@ public final class UserRules {
         Optional<GroupUser> current = known.stream()
                 .flatMap(other -> other.users().stream())
                 .filter(user -> user.name().equals(name))
+                .map(user -> user.withDisabled(Optional.empty()))
                 .findFirst();
         Optional<GroupUser> existing = current.or(() -> here.user(name).map(user -> adopted(user, here)));
         Optional<GroupUser> restored = RemovedUsers.restored(group, asked, existing, current.isPresent(), here, known);
@@ -89,6 +91,10 @@ public final class UserRules {
         });
         needUnreserved("user", name, Optional.of(user.uid()));
         needUnreserved("Unix group", user.primaryGroup(), Optional.of(user.gid()));
+        if (current.isEmpty() && restored.isEmpty()) {
+            needOwnUid(user, all);
+            needOwnGid(user.primaryGroup(), user.gid(), all);
+        }
         return withGroups(user, asked.groups(), List.of(), here, all);
     }
 
@@ -107,6 +113,35 @@ public final class UserRules {
         if (id.equals(Optional.of(SHARES_GID))) {
             throw Invalid.of(
                     "ID", what + " " + name, SHARES_GID, "another ID; this one is reserved for " + SHARES_GROUP);
+        }
+    }
+
+    /** The accounts cannot tell this, because a member that was installed later has none for the removed users. */
+    private static void needOwnUid(GroupUser user, List<GroupUser> known) {
+        for (GroupUser other : known) {
+            if (other.uid() == user.uid() && !other.name().equals(user.name())) {
+                throw Invalid.of(
+                        "ID",
+                        "user " + user.name(),
+                        user.uid(),
+                        "another ID; the files of user " + other.name() + " have this one");
+            }
+        }
+    }
+
+    private static void needOwnGid(String name, long gid, List<GroupUser> known) {
+        if (known.stream().noneMatch(other -> Objects.equals(other.groups().get(name), gid))) {
+            known.stream()
+                    .flatMap(other -> other.groups().entrySet().stream())
+                    .filter(other -> other.getValue() == gid)
+                    .findFirst()
+                    .ifPresent(other -> {
+                        throw Invalid.of(
+                                "ID",
+                                "Unix group " + name,
+                                gid,
+                                "another ID; the files of Unix group " + other.getKey() + " have this one");
+                    });
         }
     }
 
@@ -155,11 +190,13 @@ public final class UserRules {
                         "ID", "Unix group " + name, given.get(), existing.get() + ", the ID that it already has");
             }
             needUnreserved("Unix group", name, existing.or(() -> given));
+            existing.or(() -> given).ifPresent(gid -> needOwnGid(name, gid, all));
             groups.put(name, existing.or(() -> given).orElseGet(() -> unusedId(here, all)));
         });
         List<String> adopted =
                 user.adoptedGroups().stream().filter(groups::containsKey).toList();
-        return new GroupUser(user.name(), user.uid(), user.primaryGroup(), groups, List.copyOf(former), adopted);
+        return new GroupUser(
+                user.name(), user.uid(), user.primaryGroup(), groups, List.copyOf(former), adopted, user.disabled());
     }
 
     private static Optional<Long> gid(String name, UnixAccounts here, List<GroupUser> known) {
@@ -213,11 +250,19 @@ public final class UserRules {
     }
 
     public static GroupDefinition replacing(GroupDefinition group, GroupUser changed) {
-        return ShareLimits.sendable(group.withUsers(
+        return ShareLimits.sendable(ofAnySize(group, changed));
+    }
+
+    static GroupDefinition ofAnySize(GroupDefinition group, GroupUser changed) {
+        return group.withUsers(
                 Stream.concat(others(group, changed.name()), Stream.of(changed))
                         .sorted(Comparator.comparing(GroupUser::name))
                         .toList(),
-                otherRemoved(group, changed).toList()));
+                otherRemoved(group, changed).toList());
+    }
+
+    public static GroupDefinition withDisabled(GroupDefinition group, String name, boolean disabled) {
+        return replacing(group, need(group, name).withDisabled(Optional.of(disabled)));
     }
 
     /** @param record what to remember of the user; see {@link #toRemember} */

@@ -15,6 +15,7 @@ import sfo.protocol.model.Destination;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Missing;
@@ -141,9 +142,19 @@ public final class Prerequisites {
         if (!group.serverSettings().names().isEmpty() && !survey.supports(Feature.OFFICE_SHARES)) {
             return Optional.of("--server-name");
         }
+        if (!group.users().stream().allMatch(GroupUser::mayLogOn) && !survey.supports(Feature.DISABLED_USERS)) {
+            return Optional.of("disabled users");
+        }
         return group.targets().stream().anyMatch(IscsiTarget::everyone) && !survey.supports(Feature.STATED_ACCESS)
                 ? Optional.of("--everyone for a target")
                 : Optional.empty();
+    }
+
+    public static List<Reason> toImportUsers(List<SurveyView> surveys) {
+        return surveys.stream()
+                .filter(survey -> !survey.supports(Feature.USER_IMPORT))
+                .map(survey -> olderRelease(survey, "an import of users", Weight.BLOCKS))
+                .toList();
     }
 
     /** Refuses the agents from before the previous release, with which this one is not tested. */

@@ -116,6 +116,24 @@ class ApplyPlanTest {
     }
 
     @Test
+    void aDisabledUserIsExportedAndAnOlderFileEnablesItOnlyWithPrune() throws IOException {
+        GroupDefinition group = apply(FULL.replace("uid = 70001", "uid = 70001, disabled = true"));
+        assertThat(group.users().getFirst().mayLogOn()).isFalse();
+
+        assertThat(plan(Hocon.document(GroupExport.of(group)).getBytes(UTF_8), true)
+                        .differences())
+                .isEmpty();
+        assertThat(plan(FULL).steps()).isEmpty();
+        assertThat(plan(FULL.getBytes(UTF_8), true).draft.users().getFirst().mayLogOn())
+                .isTrue();
+        assertThat(apply(FULL.replace("uid = 70001", "disabled = false"))
+                        .users()
+                        .getFirst()
+                        .mayLogOn())
+                .isTrue();
+    }
+
+    @Test
     void aRemovedUserReturnsOnlyWithItsId() throws IOException {
         GroupDefinition group = apply(FULL);
         groups = List.of(group.withUsers(List.of(), group.users()));

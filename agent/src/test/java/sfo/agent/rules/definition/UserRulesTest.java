@@ -126,6 +126,26 @@ class UserRulesTest {
         assertThat(UserRules.with(stored, back).removedUsers()).isEmpty();
     }
 
+    @Test
+    void aMemberThatNeverHadTheAccountRefusesItsIdsForOthers() {
+        assertThatThrownBy(() -> added(WITHOUT_SAM, NEW_HOST, "tom", 70_000L)).hasMessageContaining("user sam");
+        assertThatThrownBy(() -> added(WITHOUT_SAM, NEW_HOST, "tom", 70_001L)).hasMessageContaining("group finance");
+        Requests.NewUser asked =
+                new Requests.NewUser(GROUP.name(), "tom", Optional.empty(), Map.of("other", Optional.of(70_001L)));
+        assertThatThrownBy(() -> UserRules.made(WITHOUT_SAM, asked, NEW_HOST, List.of(WITHOUT_SAM)))
+                .hasMessageContaining("group finance");
+    }
+
+    @Test
+    void aUserIsDisabledOnlyInItsOwnGroupAndTheFlagIsStoredOnlyIfSet() {
+        GroupDefinition disabled = UserRules.withDisabled(UserRules.with(GROUP, SAM), "sam", true);
+        GroupUser stored =
+                Json.read(Json.text(disabled), GroupDefinition.class).users().getFirst();
+        assertThat(stored.mayLogOn()).isFalse();
+        assertThat(made("sam", Optional.empty(), Map.of(), stored)).isEqualTo(SAM);
+        assertThat(Json.text(SAM)).doesNotContain("disabled");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             write       | @staff,sam

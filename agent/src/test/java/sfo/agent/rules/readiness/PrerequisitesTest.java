@@ -8,14 +8,17 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.definition.GroupSetting;
+import sfo.agent.rules.definition.UserRules;
 import sfo.ops.api.Lack;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
@@ -166,5 +169,24 @@ class PrerequisitesTest {
 
         assertThat(withLocks.serverSettings().nfs3Locks()).isTrue();
         assertThat(withLocks.version()).isEqualTo(SMB_ON_EXT4.version());
+    }
+
+    @Test
+    void disablingAndImportingUsersNeedTheCurrentRelease() {
+        SurveyView old = new SurveyView("b", List.of(), List.of(), false, List.of("a"), List.of(), Feature.BASELINE);
+        GroupDefinition before =
+                SMB_ON_EXT4.withUsers(List.of(new GroupUser("ann", 70_000, "ann", Map.of("ann", 70_000L), List.of())));
+        GroupDefinition disabled = UserRules.withDisabled(before, "ann", true);
+
+        assertThat(Prerequisites.toChange(before, disabled, List.of(old)))
+                .singleElement()
+                .matches(ReasonCode.UPGRADE_NEEDED::isOf);
+        assertThat(Prerequisites.toVote(disabled, old)).isPresent();
+        assertThat(Prerequisites.toChange(before, disabled, List.of(survey()))).isEmpty();
+        assertThat(Prerequisites.toChange(disabled, UserRules.withDisabled(before, "ann", false), List.of(old)))
+                .isEmpty();
+        assertThat(Prerequisites.toImportUsers(List.of(old, survey())))
+                .singleElement()
+                .matches(ReasonCode.UPGRADE_NEEDED::isOf);
     }
 }

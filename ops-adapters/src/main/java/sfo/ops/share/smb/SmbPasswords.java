@@ -1,24 +1,36 @@
 package sfo.ops.share.smb;
 
+import com.hierynomus.security.jce.messagedigest.MD4;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Io;
+import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.SecretFile;
+import sfo.ops.exec.ToolOutput;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.RunFiles;
+import sfo.protocol.model.GroupUser;
+import sfo.protocol.model.ShellWord;
 import sfo.protocol.plan.Resource.SmbServer;
 
 /** Edits a group's Samba user database, whether or not the group has an SMB server yet. */
@@ -27,6 +39,14 @@ public final class SmbPasswords {
 
     /** Far above the numbers from Samba's counter, and those that it derives from Unix IDs. */
     private static final long FIRST_RID = 100_000_000;
+
+    /** The passwords of an unfinished import, in the format of smbpasswd(5). */
+    private static final String STAGED = "private/staged-passwords";
+
+    private static final Pattern FLAGS = Pattern.compile("(?ms)^Unix username: +(\\S+)$.*?^Account Flags: +\\[(.*?)]");
+
+    /** The state directories in which this agent has staged passwords whose users may yet be added. */
+    private final Set<Path> expected = ConcurrentHashMap.newKeySet();
 
     private final Exec exec;
     private final GroupServers servers;
@@ -60,26 +80,162 @@ public final class SmbPasswords {
                     "-U",
                     rid(user, call));
         }
-        exec.need(call, "sync", "--file-system", state.toString());
+        flush(state, call);
         disconnect(group, user, call);
     }
 
     /**
      * The last part of a new user's SID, derived from its Unix ID. Samba's own counter would
      * reach the numbers that imported users have brought along, which Windows ACLs still name after their removal.
+     * This is the formula of Samba's "algorithmic rid base", so that {@link #settle} gives a user the same SID.
      */
     private String rid(String user, Call call) throws HostException {
         long uid = Long.parseLong(exec.need(call, "id", "--user", "--", user).strip());
-        return Long.toString(FIRST_RID + uid);
+        return Long.toString(FIRST_RID + 2 * uid);
+    }
+
+    /** Flushes only Samba's databases. Flushing the file system would also wait for every write of the clients. */
+    private void flush(Path state, Call call) throws HostException {
+        List<String> argv = new ArrayList<>(List.of("sync", "--"));
+        for (Path directory : List.of(state.resolve("private"), state.resolve("state"))) {
+            Io.TERSE.list("cannot list " + directory, directory, "*.tdb").forEach(file -> argv.add(file.toString()));
+            argv.add(directory.toString());
+        }
+        argv.add(state.toString());
+        exec.need(call, argv, "");
+    }
+
+    /** See {@link sfo.ops.api.UserAccounts#stagePasswords}. */
+    public synchronized void stage(String group, Path state, Map<GroupUser, String> passwords, Call call)
+            throws HostException {
+        Path file = state.resolve(STAGED);
+        if (Files.exists(file)) {
+            throw new HostException("another import of users has not finished. No changes were made.");
+        }
+        // This creates the database, and shows that pdbedit works while the import can still be refused.
+        run(group, state, "", call, "pdbedit", "-s", "--list");
+        flush(state, call);
+        StringBuilder lines = new StringBuilder();
+        passwords.forEach((user, password) -> lines.append(String.format(
+                "%s:%s:%s:%s:[%-11s]:LCT-%08X:\n",
+                user.name(),
+                user.uid(),
+                "X".repeat(32),
+                HexFormat.of()
+                        .withUpperCase()
+                        .formatHex(new MD4().digest(password.getBytes(StandardCharsets.UTF_16LE))),
+                user.mayLogOn() ? "U" : "DU",
+                Instant.now().getEpochSecond())));
+        Io.TERSE.run("cannot write " + file, () -> SecretFile.write(file, lines.toString()));
+        expected.add(state);
+    }
+
+    public void abandon(Path state) {
+        expected.remove(state);
+    }
+
+    /** See {@link sfo.ops.api.UserAccounts#settle}. Returns whether the database has changed. */
+    public synchronized boolean settle(String group, Path state, List<GroupUser> users, Call call)
+            throws HostException {
+        // Disabling comes first, because it must not wait for an import that keeps failing.
+        boolean flagged = applyDisabled(group, state, users, call);
+        boolean added = applyStaged(group, state, users, call);
+        if (added) {
+            applyDisabled(group, state, users, call);
+        }
+        return flagged || added;
+    }
+
+    private boolean applyStaged(String group, Path state, List<GroupUser> users, Call call) throws HostException {
+        Path file = state.resolve(STAGED);
+        String staged = RunFiles.read(file);
+        boolean due = !staged.isEmpty()
+                && users.stream()
+                        .map(GroupUser::name)
+                        .collect(Collectors.toSet())
+                        .containsAll(names(staged));
+        if (due) {
+            Set<String> present = users(group, state, call);
+            Path missing = scratch(group).resolve("smbpasswd");
+            RunFiles.write(
+                    missing,
+                    staged.lines()
+                            .filter(line -> !present.containsAll(names(line)))
+                            .collect(Collectors.joining("\n", "", "\n")));
+            String output = run(
+                    group,
+                    state,
+                    "",
+                    call,
+                    "pdbedit",
+                    "-s",
+                    "--option=algorithmic rid base=" + FIRST_RID,
+                    "--import=smbpasswd:" + missing);
+            if (!users(group, state, call).containsAll(names(staged))) {
+                throw new HostException("pdbedit did not set every password: " + ToolOutput.summary(output));
+            }
+            flush(state, call);
+        }
+        if (due || (!staged.isEmpty() && !expected.contains(state))) {
+            Io.TERSE.run("cannot remove " + file, () -> Durable.delete(file));
+            expected.remove(state);
+        }
+        return due;
+    }
+
+    private boolean applyDisabled(String group, Path state, List<GroupUser> users, Call call) throws HostException {
+        List<GroupUser> stated =
+                users.stream().filter(user -> user.disabled().isPresent()).toList();
+        if (stated.isEmpty() || !Files.exists(state.resolve("private/passdb.tdb"))) {
+            return false;
+        }
+        Map<String, String> flags = new HashMap<>();
+        FLAGS.matcher(run(group, state, "", call, "pdbedit", "-s", "-Lv"))
+                .results()
+                .forEach(user -> flags.put(user.group(1), user.group(2)));
+        boolean changed = false;
+        for (GroupUser user : stated) {
+            String now = flags.get(user.name());
+            if (now != null && now.contains("D") == user.mayLogOn()) {
+                // The option replaces all of the flags that can be set.
+                String wanted = now.replaceAll("[^NHLX]", "") + (user.mayLogOn() ? "" : "D");
+                run(
+                        group,
+                        state,
+                        "",
+                        call,
+                        "pdbedit",
+                        "-s",
+                        "--modify",
+                        "--user=" + user.name(),
+                        "--account-control=[" + wanted + "]");
+                changed = true;
+            }
+        }
+        if (changed) {
+            flush(state, call);
+        }
+        revoke(
+                group,
+                stated.stream()
+                        .filter(user -> !user.mayLogOn())
+                        .map(GroupUser::name)
+                        .collect(Collectors.toSet()),
+                call);
+        return changed;
     }
 
     public void remove(String group, Path state, String user, Call call) throws HostException {
         if (users(group, state, call).contains(user)) {
             run(group, state, "", call, "pdbedit", "-s", "--delete", "--user=" + user);
-            exec.need(call, "sync", "--file-system", state.toString());
+            flush(state, call);
         }
+        revoke(group, Set.of(user), call);
+    }
+
+    private void revoke(String group, Set<String> users, Call call) throws HostException {
         Server server = servers.server(group, "smb");
-        clients.revoke(server, clients.processesOf(server, Set.of(user), call), call);
+        clients.revoke(server, clients.processesOf(server, users, call), call);
     }
 
     public Set<String> users(String group, Path state, Call call) throws HostException {
@@ -108,7 +264,7 @@ public final class SmbPasswords {
         if (sid.isPresent()) {
             run(group, state, "", call, "pdbedit", "-s", "--modify", "--user=" + user, "-U", sid.get());
         }
-        exec.need(call, "sync", "--file-system", state.toString());
+        flush(state, call);
         disconnect(group, user, call);
     }
 
@@ -140,18 +296,26 @@ public final class SmbPasswords {
         return "smbpasswd:" + file;
     }
 
-    public synchronized void setSid(String group, Path state, String sid, Call call) throws HostException {
-        boolean inUse = !users(group, state, call).isEmpty()
-                || !servers.processes(servers.server(group, "smb")).isEmpty();
-        if (!inUse) {
-            run(group, state, "", call, "net", "-s", "setlocalsid", sid);
-        } else if (!run(group, state, "", call, "net", "-s", "getlocalsid")
-                .strip()
-                .endsWith(" " + sid)) {
-            throw new HostException(
-                    "group " + group + " has another SID, which cannot change while the group has SMB shares or"
-                            + " users with passwords. No changes were made. Remove those first, or omit --server-sid");
+    /** See {@link sfo.ops.api.UserAccounts#setServerSid}. Returns whether the SID was set. */
+    public boolean setSid(String group, Path state, List<Path> volumes, String sid, Call call) throws HostException {
+        if (!users(group, state, call).isEmpty()
+                || !servers.processes(servers.server(group, "smb")).isEmpty()) {
+            String present = run(group, state, "", call, "net", "-s", "getlocalsid")
+                    .strip()
+                    .replaceFirst("(?s).* ", "");
+            if (present.equals(sid)) {
+                return false;
+            }
+            Optional<Path> user = SidSearch.find(present, state, volumes, call);
+            if (user.isPresent()) {
+                throw new HostException("group " + group + " has another SID, " + present + ", and a Windows ACL in "
+                        + ShellWord.of(user.get().toString()) + " names an account by it. No changes were made."
+                        + " Remove the files whose ACLs were set on this group, or omit --server-sid");
+            }
         }
+        run(group, state, "", call, "net", "-s", "setlocalsid", sid);
+        flush(state, call);
+        return true;
     }
 
     /** Runs pdbedit on another server's database. */

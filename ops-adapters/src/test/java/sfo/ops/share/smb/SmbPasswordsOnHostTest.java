@@ -1,16 +1,20 @@
 package sfo.ops.share.smb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
+import sfo.ops.exec.Exec;
 import sfo.ops.share.ServerHost;
+import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Share;
 import sfo.testing.HostTest;
 
@@ -78,6 +82,48 @@ class SmbPasswordsOnHostTest extends Sandbox {
         passwords.remove(host.group, state, "daemon", call());
         set("bin", "secret");
         assertThat(sidOf("bin")).isNotEqualTo(sid);
+    }
+
+    @Test
+    void aChangeFlushesTheDatabaseButNotTheClientsFiles() throws Exception {
+        List<List<String>> commands = new ArrayList<>();
+        Exec recording = new Exec(argv -> {
+            commands.add(argv);
+            return argv;
+        });
+        SmbPasswords recorded = new SmbPasswords(recording, host.servers("a"));
+        recorded.set(host.group, state, "bin", "first", call());
+        recorded.copy(databaseWith("daemon", 1234), true, host.group, state, "daemon", call());
+        recorded.remove(host.group, state, "bin", call());
+
+        assertThat(commands)
+                .filteredOn(argv -> argv.getFirst().equals("sync"))
+                .hasSize(3)
+                .allSatisfy(argv -> assertThat(argv)
+                        .contains(state + "/private/passdb.tdb", state + "/private")
+                        .doesNotContain("--file-system"));
+    }
+
+    @Test
+    void stagedPasswordsWaitForAllOfTheirUsersAndReplaceNone() throws Exception {
+        GroupUser daemon = new GroupUser("daemon", 1, "daemon", Map.of("daemon", 1L), List.of());
+        GroupUser bin = new GroupUser("bin", 2, "bin", Map.of("bin", 2L), List.of());
+        Map<GroupUser, String> staged = Map.of(daemon, "staged", bin, "Grüße \uD83D\uDD11");
+        passwords.stage(host.group, state, staged, call());
+        passwords.settle(host.group, state, List.of(daemon), call());
+        assertThat(passwords.users(host.group, state, call())).isEmpty();
+        assertThatThrownBy(() -> passwords.stage(host.group, state, staged, call()))
+                .hasMessageContaining("another import");
+
+        set("daemon", "own");
+        passwords.settle(host.group, state, List.of(daemon, bin), call());
+        logIn("daemon", "own");
+        logIn("bin", staged.get(bin));
+
+        String sid = sidOf("bin");
+        passwords.remove(host.group, state, "bin", call());
+        set("bin", "returned");
+        assertThat(sidOf("bin")).isEqualTo(sid);
     }
 
     private String sidOf(String user) {

@@ -2,16 +2,20 @@ package sfo.agent.operations.local.share;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.PeerOperations;
@@ -266,6 +270,14 @@ public record LocalShares(GroupsPart part, GroupAccess access, PeerOperations pe
                                 listing.of(
                                         known.state().definition().orElseThrow(),
                                         Call.within(Duration.ofSeconds(15))))));
+    }
+
+    @Override
+    public boolean exists(String group, String path) {
+        String[] parts = (path + "/").split("/", 2);
+        // The path must be spelled as in the list of open files, or it could be open under its proper name.
+        return Stream.of(path.split("/", -1)).noneMatch(Set.of("", ".", "..")::contains)
+                && Files.exists(access.mountPoint(group, parts[0]).resolve(parts[1]), LinkOption.NOFOLLOW_LINKS);
     }
 
     @Override

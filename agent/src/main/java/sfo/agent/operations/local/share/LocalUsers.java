@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,9 @@ import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.RemovedUsers;
+import sfo.agent.rules.definition.UserImportRules;
+import sfo.agent.rules.definition.UserImportRules.Plan;
+import sfo.agent.rules.definition.UserImportRules.Row;
 import sfo.agent.rules.definition.UserRules;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.saga.Planner;
@@ -38,6 +42,7 @@ import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.UnixAccounts;
@@ -46,6 +51,8 @@ import sfo.protocol.model.UnixAccounts;
 public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOperations {
     private static final Logger LOG = LoggerFactory.getLogger(LocalUsers.class);
     private static final Duration LIMIT = Duration.ofSeconds(30);
+    /** For work that grows with the number of users or files. */
+    private static final Duration LONG_LIMIT = Duration.ofMinutes(30);
 
     /** Blocking work on the host. */
     private interface HostWork<T> {
@@ -83,7 +90,12 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                 "",
                 all.entrySet().stream()
                         .map(user -> new UserView(
-                                user.getKey(), user.getValue(), passwords.map(names -> names.contains(user.getKey()))))
+                                user.getKey(),
+                                user.getValue(),
+                                passwords.map(names -> names.contains(user.getKey())),
+                                user.getValue()
+                                        .filter(account -> !account.mayLogOn())
+                                        .isPresent()))
                         .toList());
     }
 
@@ -110,9 +122,7 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
         keys.add(asked.name());
         return withAccounts(asked.group(), keys, (now, here, known) -> {
             GroupUser user = UserRules.made(now, asked, here, known);
-            boolean isNew = here.user(user.name()).isEmpty()
-                    && UserRules.everyone(known).stream()
-                            .noneMatch(other -> other.name().equals(user.name()) && other.uid() == user.uid());
+            boolean isNew = RemovedUsers.isNew(user, here, known);
             Consumer<List<SurveyView>> check = surveys -> RemovedUsers.needAbsent(now, user, asked, known, surveys);
             return ifMembersAgree(now, user, isNew ? check : surveys -> {}, next);
         });
@@ -175,8 +185,11 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                 throw new HostException(copied.database() + " has no user " + user.name() + ". No changes were made.");
             }
             if (password instanceof Password.Copied copied && copied.serverSid().isPresent()) {
+                List<Path> volumes = group.volumes().stream()
+                        .map(volume -> access.mountPoint(group.name(), volume.name()))
+                        .toList();
                 accounts.setServerSid(
-                        group.name(), state(group), copied.serverSid().get(), call);
+                        group.name(), state(group), volumes, copied.serverSid().get(), Call.within(LONG_LIMIT));
             }
             return user;
         });
@@ -193,27 +206,11 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
     /** Runs {@code next} unless a member has a conflicting account, or {@code check} throws. */
     private CompletionStage<Answer> ifMembersAgree(
             GroupDefinition now, GroupUser user, Consumer<List<SurveyView>> check, Next next) {
-        return access.prerequisites
-                .surveyReachable(RemovedUsers.probe(now, user))
-                .thenCompose(surveys -> {
-                    List<Reason> obstacles = Stream.concat(
-                                    Prerequisites.toChange(now, UserRules.replacing(now, user), surveys).stream(),
-                                    surveys.stream()
-                                            .flatMap(survey -> survey.findings().stream())
-                                            .filter(ReasonCode.ACCOUNT_DIFFERS::isOf)
-                                            .distinct()
-                                            .map(reason -> new Reason(
-                                                    reason.code(),
-                                                    Reason.Weight.BLOCKS,
-                                                    reason.text(),
-                                                    "choose another name, specify other IDs with --uid or --group NAME:ID, or, "
-                                                            + reason.mend())))
-                            .toList();
-                    if (!obstacles.isEmpty()) {
-                        return completedFuture(Answer.refused(
-                                "User " + user.name() + " cannot be set up on every member. No changes were made.",
-                                obstacles));
-                    }
+        return ifMembersAgree(
+                now,
+                List.of(user),
+                surveys -> Prerequisites.toChange(now, UserRules.replacing(now, user), surveys),
+                surveys -> {
                     check.accept(surveys);
                     return user.adoptedGroups().isEmpty()
                             ? next.run(now, user)
@@ -231,6 +228,38 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                 });
     }
 
+    private CompletionStage<Answer> ifMembersAgree(
+            GroupDefinition now,
+            List<GroupUser> users,
+            Function<List<SurveyView>, List<Reason>> missing,
+            Function<List<SurveyView>, CompletionStage<Answer>> next) {
+        return access.prerequisites
+                .surveyReachable(RemovedUsers.probe(now, users))
+                .thenCompose(surveys -> {
+                    List<Reason> obstacles = Stream.concat(
+                                    missing.apply(surveys).stream(),
+                                    surveys.stream()
+                                            .flatMap(survey -> survey.findings().stream())
+                                            .filter(ReasonCode.ACCOUNT_DIFFERS::isOf)
+                                            .distinct()
+                                            .map(reason -> new Reason(
+                                                    reason.code(),
+                                                    Reason.Weight.BLOCKS,
+                                                    reason.text(),
+                                                    "choose another name, specify other IDs with --uid or --group NAME:ID, or, "
+                                                            + reason.mend())))
+                            .toList();
+                    return obstacles.isEmpty()
+                            ? next.apply(surveys)
+                            : completedFuture(Answer.refused(
+                                    (users.size() == 1
+                                                    ? "User " + users.getFirst().name()
+                                                    : "The users")
+                                            + " cannot be set up on every member. No changes were made.",
+                                    obstacles));
+                });
+    }
+
     /** False during a rolling upgrade, which must not hold up a change of users. An older voter would drop the records. */
     private CompletionStage<Boolean> canRemember(GroupDefinition group) {
         return access.prerequisites
@@ -242,7 +271,7 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
         if (stored.exit() != ExitCode.DONE) {
             return completedFuture(stored);
         }
-        return updateAccount(user.name())
+        return updateAccounts(Set.of(user.name()))
                 .thenCompose(updated -> onHost((accounts, call) -> {
                     if (password instanceof Password.Typed typed) {
                         accounts.setPassword(group.name(), state(group), user.name(), typed.text(), call);
@@ -265,7 +294,7 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
 
     /** Applies a stored change to this appliance's account before the command ends. */
     private CompletionStage<Answer> updateAccount(String name, Answer stored) {
-        return stored.ifDone(() -> updateAccount(name)
+        return stored.ifDone(() -> updateAccounts(Set.of(name))
                 .thenApply(updated -> stored)
                 .exceptionally(e -> Answer.of(
                         ExitCode.NEEDS_ATTENTION,
@@ -273,8 +302,8 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                                 + cause(e).getMessage() + ". The agent tries again every minute")));
     }
 
-    private CompletionStage<String> updateAccount(String name) {
-        Predicate<GroupUser> named = user -> user.name().equals(name);
+    private CompletionStage<Set<String>> updateAccounts(Set<String> names) {
+        Predicate<GroupUser> named = user -> names.contains(user.name());
         return access.definitions()
                 .thenApply(known -> UserRules.kept(access.self(), known))
                 .thenCompose(kept -> onHost((accounts, call) -> {
@@ -282,7 +311,115 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                             kept.users().stream().filter(named).toList(),
                             kept.removed().stream().filter(named).toList(),
                             call);
-                    return name;
+                    return names;
+                }));
+    }
+
+    @Override
+    public CompletionStage<Answer> setDisabled(String group, String name, boolean disabled, Operator by) {
+        UnaryOperator<GroupDefinition> change = d -> UserRules.withDisabled(d, name, disabled);
+        String done = "user " + name
+                + (disabled ? " was disabled, and its SMB sessions were ended. Its files are kept" : " was enabled");
+        return onActive(
+                        group,
+                        now -> access.prerequisites.guard(
+                                now, change.apply(now), () -> access.change(group, change, done, by)))
+                .thenCompose(answer -> answer.ifDone(() -> complete(group, Set.of(), answer)));
+    }
+
+    @Override
+    public CompletionStage<Answer> checkImport(String group, List<Row> rows) {
+        Set<String> keys = new TreeSet<>();
+        for (Row row : rows) {
+            keys.add(row.name());
+            keys.addAll(row.groups().keySet());
+        }
+        return withAccounts(group, keys, (now, here, known) -> {
+            Plan plan = UserImportRules.plan(now, rows, here, known);
+            List<Row> unseen = rows.stream()
+                    .filter(row -> RemovedUsers.isNew(plan.user(row), here, known))
+                    .toList();
+            return ifMembersAgree(
+                    now,
+                    plan.changed(),
+                    Prerequisites::toImportUsers,
+                    surveys -> needAbsent(plan, unseen, known)
+                            // An earlier import may be unfinished.
+                            .thenCompose(absent -> settle(group, plan.names()))
+                            .thenCompose(this::withPassword)
+                            .thenApply(names -> Answer.done("", new Import(plan, names))));
+        });
+    }
+
+    /** A member's findings do not say which user they concern, so this halves the rows until it has found the one. */
+    private CompletionStage<Boolean> needAbsent(Plan plan, List<Row> rows, List<GroupDefinition> known) {
+        GroupDefinition now = plan.before();
+        GroupDefinition probe =
+                RemovedUsers.probe(now, rows.stream().map(plan::user).toList());
+        return access.prerequisites.surveyReachable(probe).thenCompose(surveys -> {
+            if (rows.size() > 1 && !RemovedUsers.areAbsent(probe, known, surveys)) {
+                int half = rows.size() / 2;
+                return needAbsent(plan, rows.subList(0, half), known)
+                        .thenCompose(absent -> needAbsent(plan, rows.subList(half, rows.size()), known));
+            }
+            if (rows.size() == 1) {
+                Row row = rows.getFirst();
+                try {
+                    RemovedUsers.needAbsent(
+                            now,
+                            plan.user(row),
+                            new Requests.NewUser(now.name(), row.name(), row.uid(), row.groups()),
+                            known,
+                            surveys);
+                } catch (Invalid e) {
+                    throw UserImportRules.atLine(row.line(), e.getMessage());
+                }
+            }
+            return completedFuture(true);
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> importUsers(Plan plan, Map<GroupUser, String> passwords, Operator by) {
+        String group = plan.before().name();
+        return onActive(
+                group,
+                now -> onHost((accounts, call) -> {
+                            if (!passwords.isEmpty()) {
+                                accounts.stagePasswords(group, state(now), passwords, call);
+                            }
+                            return accounts;
+                        })
+                        // This change is the commit point.
+                        .thenCompose(accounts -> (plan.changed().isEmpty()
+                                        ? completedFuture(Answer.done(""))
+                                        : access.change(group, plan::applyTo, "users were imported", by))
+                                .whenComplete((answer, error) -> {
+                                    if (error != null || answer.exit() != ExitCode.DONE) {
+                                        accounts.abandonPasswords(state(now));
+                                    }
+                                }))
+                        .thenCompose(answer -> answer.ifDone(() -> complete(group, plan.names(), answer))));
+    }
+
+    /** Applies a stored change to these users' Unix accounts and to Samba's database before the command ends. */
+    private CompletionStage<Answer> complete(String group, Set<String> names, Answer stored) {
+        return settle(group, names)
+                .thenApply(settled -> stored)
+                .exceptionally(
+                        e -> Answer.of(
+                                ExitCode.NEEDS_ATTENTION,
+                                "the change is stored, but not yet in effect: " + cause(e).getMessage()
+                                        + ". After correcting this, repeat the command. The agent also tries again every minute"));
+    }
+
+    private CompletionStage<GroupDefinition> settle(String group, Set<String> names) {
+        return updateAccounts(names)
+                .thenCompose(updated -> access.snapshot(group))
+                .thenCompose(known -> onHost((accounts, call) -> {
+                    GroupDefinition now = known.state().definition().orElseThrow();
+                    accounts.settle(group, state(now), now.users(), Call.within(LONG_LIMIT));
+                    return now;
                 }));
     }
 
@@ -296,6 +433,8 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                         accounts.create(List.of(UserRules.need(now, name)), call);
                     }
                     accounts.setPassword(group, state(now), name, password, call);
+                    // Samba enables a user who gets a new password.
+                    accounts.settle(group, state(now), now.users(), call);
                     LOG.info("the password of user {} in group {} was changed by {}", name, group, by.user());
                     return Answer.done(
                             "the password of user " + name + " was changed, and its SMB sessions were ended");
@@ -315,6 +454,8 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                     }
                     Optional<GroupUser> record = UserRules.toRemember(now, name, here);
                     return onHost((accounts, call) -> {
+                                // The staged passwords of an import would be discarded once this user is missing.
+                                accounts.settle(group, state(now), now.users(), call);
                                 accounts.removePassword(group, state(now), name, call);
                                 return name;
                             })
