@@ -42,8 +42,12 @@ import sfo.protocol.model.SmbModules;
  */
 public record AuditLog(Path state, Map<String, String> mounts) {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
-    private static final String CHANGES = "/audit/changes";
-    private static final String LOGONS = "/audit/logons";
+    private static final String DIRECTORY = "/audit";
+    private static final String CHANGES = "/changes";
+    private static final String LOGONS = "/logons";
+
+    /** Leads to the directory from the server's private {@code /run}. Samba cannot take a log's path that has a space. */
+    private static final String LINK = "/run/sfo-audit";
 
     /** Separates the fields before a change's paths. A name can contain a line break or a bar, but no path contains this. */
     private static final String FIELD = "//";
@@ -55,17 +59,22 @@ public record AuditLog(Path state, Map<String, String> mounts) {
     private static final DateTimeFormatter LOGON_TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSZ");
 
     /** The settings for [global]. */
-    static Map<String, String> settings(String state) {
+    static Map<String, String> settings() {
         return new TreeMap<>(Map.of(
-                "log level", "0 auth_json_audit:2@" + state + LOGONS + " full_audit:1@" + state + CHANGES,
+                "log level", "0 auth_json_audit:2@" + LINK + LOGONS + " full_audit:1@" + LINK + CHANGES,
                 "debug syslog format", "yes",
                 "max log size", "32768"));
+    }
+
+    /** The command that creates the link in the server's view. It then runs the command that the caller appends, if any. */
+    static List<String> link(String state) {
+        return List.of("/bin/sh", "-c", "ln -sfn \"$0\" " + LINK + " && exec \"$@\"", state + DIRECTORY);
     }
 
     /** Only logs a failure, because a full volume must still be served. */
     static void createDirectory(String state) {
         try {
-            RunFiles.folder(Path.of(state + CHANGES).resolveSibling(""), "rwx------");
+            RunFiles.folder(Path.of(state + DIRECTORY), "rwx------");
         } catch (HostException e) {
             LOG.warn("Nothing is audited until the SMB shares change or restart: {}", e.getMessage());
         }
@@ -106,7 +115,7 @@ public record AuditLog(Path state, Map<String, String> mounts) {
             PriorityQueue<AuditEvent> newest,
             Call call)
             throws HostException {
-        Path file = Path.of(state + name);
+        Path file = Path.of(state + DIRECTORY + name);
         try (Scanner entries = new Scanner(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
             for (entries.useDelimiter(delimiter); entries.hasNext(); ) {
                 call.check("reading " + file);

@@ -132,7 +132,7 @@ public final class SmbConf {
         }
         global.put("ncalrpc dir", folder.resolve("ncalrpc"));
         global.put("log file", folder.resolve("smbd.log"));
-        global.putAll(AuditLog.settings(server.state()));
+        global.putAll(AuditLog.settings());
         server.domain().map(DomainMember::settings).ifPresent(global::putAll);
         global.putAll(serverWide(server.shares()));
 

@@ -13,6 +13,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.ShareDirectories;
 import sfo.protocol.control.OpenFile;
 
 /** Lists and closes the files that the clients of a group's Samba server have open. */
@@ -69,8 +70,10 @@ public final class SmbOpenFiles {
                 .collect(Collectors.toSet());
         List<Held> found = new ArrayList<>();
         for (JsonNode file : status.path("open_files")) {
-            String path = onVolume(file.path("service_path").asText() + "/"
-                    + file.path("filename").asText());
+            String path = ShareDirectories.onVolume(
+                    file.path("service_path").asText() + "/"
+                            + file.path("filename").asText(),
+                    mounts);
             for (JsonNode open : file.path("opens")) {
                 long pid = SmbClients.pid(open);
                 Optional<SmbClients.Session> session =
@@ -104,12 +107,4 @@ public final class SmbOpenFiles {
     }
 
     /** Samba names the share's own directory ".". */
-    private String onVolume(String absolute) {
-        String path = absolute.replaceFirst("/\\.$", "");
-        return mounts.entrySet().stream()
-                .filter(mount -> (path + "/").startsWith(mount.getValue() + "/"))
-                .map(mount -> mount.getKey() + path.substring(mount.getValue().length()))
-                .findFirst()
-                .orElse(path);
-    }
 }

@@ -205,7 +205,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (config.contains(PersistentHandles.GLOBAL)) {
             exec.need(call, inView(server, PersistentHandles.prepareMtab(servers, server, resource)), "");
         }
-        exec.need(call, inView(server, pinModules(server, config)), "");
+        exec.need(call, inView(server, prepareView(server, config, resource)), "");
         GuardedShares.update(server, config, resource.mounts().values());
         installUserFolders(server, config);
         Path conf = server.file(CONF);
@@ -274,7 +274,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
                 Preload.GUARD_SHARES,
                 Preload.KEEP_DELETED,
                 Preload.SHOW_QUOTAS));
-        List<String> command = new ArrayList<>(pinModules(server, config));
+        List<String> command = prepareView(server, config, resource);
         if (DomainMember.isOne(config)) {
             command.addAll(DomainMember.script(servers, server, "serve"));
             libraries.add(Preload.ABSENT_CONTROLLER);
@@ -308,11 +308,12 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     }
 
     /**
-     * The command that keeps a package update from replacing the server's modules. The caller may append another
-     * command to run afterwards.
+     * The command that links the audit log, and keeps a package update from replacing the server's modules. The caller
+     * may append another command to run afterwards.
      */
-    private List<String> pinModules(Server server, String config) throws HostException {
-        List<String> command = new ArrayList<>(
+    private List<String> prepareView(Server server, String config, SmbServer resource) throws HostException {
+        List<String> command = new ArrayList<>(AuditLog.link(resource.state()));
+        command.addAll(
                 List.of("/bin/sh", servers.script("pin-modules.sh", server).toString()));
         command.addAll(InstalledModules.directories(DomainMember.isOne(config)));
         command.add("--");

@@ -172,6 +172,14 @@ class AuditLogOnHostTest extends Sandbox {
     }
 
     @Test
+    void sharesAreServedIfTheLogCannotBeCreated() throws Exception {
+        sh("mkdir -p $0; touch $0/audit", host.state());
+        serve(Map.of("audit", "yes"));
+
+        assertThat(host.smb("docs", ANN, "mkdir x; rmdir x")).doesNotContain("NT_STATUS");
+    }
+
+    @Test
     void aFullVolumeKeepsNobodyFromDeleting() throws Exception {
         sh("mount -t tmpfs -o size=8m full $0", host.volume);
         atEnd(() -> run("umount", "--lazy", host.volume));
