@@ -2,6 +2,7 @@ package sfo.ops.volume.qemu;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
@@ -66,7 +67,9 @@ record QemuHealth(
         // Requests that wait for the replica or a daemon block a release even if the disk is dead rather than hung.
         // Report a hang, so that the caller disconnects the volume.
         boolean blocks = symptom == Symptom.STUCK
-                && (holdsError() || waitsForReplica() || suspect.get().isPresent());
+                && (holdsError()
+                        || waitsForReplica()
+                        || Objects.requireNonNull(suspect.get()).isPresent());
         return blocks ? fault.map(found -> found.kind().hangs(volume.name(), found.text())) : fault;
     }
 
@@ -200,7 +203,7 @@ record QemuHealth(
 
     @Override
     public void killHung(Call call) throws HostException {
-        Optional<StorageDaemon> silent = suspect.get().filter(QemuHealth::isSilent);
+        Optional<StorageDaemon> silent = Objects.requireNonNull(suspect.get()).filter(QemuHealth::isSilent);
         if (silent.isPresent()) {
             observer.noteLink();
             silent.get().kill(call);

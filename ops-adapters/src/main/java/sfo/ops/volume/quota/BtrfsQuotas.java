@@ -272,7 +272,7 @@ public final class BtrfsQuotas implements Quotas {
         for (Quota quota : on(group, volume)) {
             found.addAll(findings(group, quota, usage(limits, quota)));
         }
-        return found;
+        return List.copyOf(found);
     }
 
     private static List<Reason> findings(GroupDefinition group, Quota quota, List<QuotaUsage> folders) {

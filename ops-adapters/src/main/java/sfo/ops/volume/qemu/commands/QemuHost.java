@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -293,7 +294,7 @@ public record QemuHost(
 
     /** The replica stays inconsistent. */
     private void stopResync(Call call) throws HostException {
-        Optional<Resync> last = lastResync.get();
+        Optional<Resync> last = Objects.requireNonNull(lastResync.get());
         if (last.isPresent()) {
             last.get().stop(call);
             lastResync.set(Optional.empty());
@@ -301,7 +302,7 @@ public record QemuHost(
     }
 
     private Optional<Resync> runningResync() {
-        return lastResync.get().filter(Resync::underWay);
+        return Objects.requireNonNull(lastResync.get()).filter(Resync::underWay);
     }
 
     public boolean isResyncing() {

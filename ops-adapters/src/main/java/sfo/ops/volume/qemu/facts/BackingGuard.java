@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -145,7 +146,8 @@ public record BackingGuard(
 
     /** Throws while the disk still hangs, because the other checks would block on it. */
     private void needRecovered() throws HostException {
-        Optional<DiskProbe> failed = failedDisk.get().filter(disk -> disk.path().equals(backing.path()));
+        Optional<DiskProbe> failed = Objects.requireNonNull(failedDisk.get())
+                .filter(disk -> disk.path().equals(backing.path()));
         if (failed.isPresent()) {
             Optional<Fault> fault = failed.get().inspect(file.need().volume());
             if (fault.isEmpty()) {

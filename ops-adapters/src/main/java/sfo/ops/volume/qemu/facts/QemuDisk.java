@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import sfo.ops.api.Call;
@@ -90,7 +91,7 @@ public record QemuDisk(
     }
 
     public boolean wasCutOff() {
-        return failedDisk.get().isPresent();
+        return Objects.requireNonNull(failedDisk.get()).isPresent();
     }
 
     /** Stores the pending errors. The probe has emptied the daemon's log, so the next agent would not find them there. */
