@@ -16,7 +16,7 @@ import { icon } from './icons.js';
 /** @typedef {{ id: string, group: string, kind: string, state: string, started: string, ended?: string,
  *   claim: { appliance: string } }} Operation */
 /** @typedef {{ appliance: string, url: string, age?: number, error: string, revision: number, services: View[] }} Report */
-/** @typedef {{ name: string, uid: number, primaryGroup: string, groups: Record<string, number> }} User */
+/** @typedef {{ name: string, uid: number, primaryGroup: string, groups: Record<string, number>, disabled?: boolean }} User */
 /** @typedef {{ name: string, active: string | null, state: string, operation?: object, addresses: string[], services: Service[],
  *   volumes: { name: string, fileSystem: string, mirror?: { sync: string, since?: string } }[], definition: { version: number, members: string[], users?: User[], servers?: { names?: string[] } } }} Group */
 /** @typedef {{ self: string, groups: Group[], now: number, reports: Report[], isDown: (name: string) => boolean }} Cluster */

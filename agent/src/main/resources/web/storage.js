@@ -146,8 +146,11 @@ function groupsField({ groups, primaryGroup }) {
 }
 
 /** @type {(user: Item & User, cluster: Cluster) => unknown} */
-export const userButtons = (user, cluster) => buttons(cluster, user, `user ${user.name}`, {},
-  [['Change groups', 'user-set', [groupsField(user)]], ['Set password', 'user-passwd', PASSWORDS], ['Remove', 'user-remove']]);
+export const userButtons = (user, cluster) => [
+  buttons(cluster, user, `user ${user.name}`, {}, [['Change groups', 'user-set', [groupsField(user)]], ['Set password', 'user-passwd', PASSWORDS]]),
+  buttons(cluster, user, `user ${user.name}`, { logon: user.disabled ? 'enable' : 'disable' }, [[user.disabled ? 'Enable' : 'Disable', 'user-set']]),
+  buttons(cluster, user, `user ${user.name}`, {}, [['Remove', 'user-remove']]),
+];
 
 /** @type {(target: Item & { clients: string[], initiators: string[], luns: { number: number, bytes: number }[] }, cluster: Cluster) => unknown} */
 export const targetButtons = (target, cluster) => buttons(cluster, target, `target ${target.name}`, {}, [['Grow a LUN', 'target-grow', [

@@ -4,7 +4,7 @@
 import { h } from './dom.js';
 import { pagedList, table } from './list.js';
 import { actionsColumn, creationBar, userButtons } from './storage.js';
-import { empty } from './widgets.js';
+import { empty, note } from './widgets.js';
 
 /** @typedef {import('./reports.js').User & { group: string }} Row */
 
@@ -13,7 +13,7 @@ export function usersPage(cluster) {
   const identify = (/** @type {Row} */ user) => `${user.group} ${user.name}`;
   /** @type {Record<string, (user: Row) => unknown>} */
   const columns = {
-    User: user => h('strong', {}, user.name),
+    User: user => [h('strong', {}, user.name), user.disabled && note('Disabled')],
     Group: user => user.group,
     ID: user => user.uid,
     'Unix groups': user => Object.keys(user.groups).sort().join(', '),

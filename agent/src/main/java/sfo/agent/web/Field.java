@@ -23,6 +23,7 @@ enum Field {
     GUEST,
     HOMES,
     AUDIT,
+    LOGON,
     SERVER_NAME,
     RECYCLE,
     QUOTA,
@@ -64,6 +65,7 @@ enum Field {
             case REMOVE_GROUPS -> repeated("remove-group", value);
             case HOMES -> flag(value, "homes");
             case AUDIT -> flag(value, "audit", "no-audit");
+            case LOGON -> flag(value, "disable", "enable");
             case SERVER_NAME -> List.of("--server-name=" + value);
             case AUDIENCE -> flag(value, "everyone");
             case CLIENTS -> repeated("client", value);

@@ -53,7 +53,7 @@ record StorageAction(String command, List<Field> fields) {
                     new StorageAction("audit --limit=1000 --json", List.of()),
                     new StorageAction("group set", List.of(Field.SERVER_NAME)),
                     of("user add", Field.PASSWORD, Field.GROUPS),
-                    of("user set", Field.GROUPS, Field.REMOVE_GROUPS),
+                    of("user set", Field.GROUPS, Field.REMOVE_GROUPS, Field.LOGON),
                     of("user passwd", Field.PASSWORD),
                     of("user remove"),
                     of("target create", Field.VOLUME, Field.SIZE, Field.INITIATORS, Field.AUDIENCE, Field.CLIENTS),

@@ -415,6 +415,7 @@ class ActionsTest {
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             share-set | name=docs;protocol=smb;write=@CORP\\domain users, ann;read= | sfo share set g1 docs --smb '--write=@CORP\\domain users,ann' --read=
             share-set | name=docs;protocol=smb;audience=everyone                   | sfo share set g1 docs --smb --everyone
+            user-set  | name=alice;logon=disable                                   | sfo user set g1 alice --disable
             user-set  | name=alice;groups=sales, web;remove-groups=staff           | sfo user set g1 alice --group=sales --group=web --remove-group=staff
             """)
     void rightsAndGroupsBecomeOptions(String action, String fields, String command) throws Exception {

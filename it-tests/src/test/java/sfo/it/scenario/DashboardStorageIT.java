@@ -88,6 +88,7 @@ class DashboardStorageIT extends Scenario {
         visit("charts", "Failover to b");
         browser.screenshot("charts-failed-over");
         givesUsersAHomeFolderAndClosesAFile();
+        namesTheServerAndDisablesAUser();
         changesAndRemovesWhatItCreated();
         chartsAResync();
 
@@ -188,8 +189,8 @@ class DashboardStorageIT extends Scenario {
         visit("shares", SHARE);
         submit(
                 "[data-action=share-create]",
-                "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30" + TAB + "20M");
-        confirm("--homes --recycle=30 --quota=20M", "");
+                "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30" + TAB + "20M" + TAB + DOWN);
+        confirm("--homes --audit --recycle=30 --quota=20M", "");
         StockClients clients = StockClients.of(cluster);
         assertThat(clients.smbError(
                         "bert", "put /etc/hosts f; del f; get .recycle/bert/f /dev/null", "-Ubert%" + PASSWORD))
@@ -206,8 +207,28 @@ class DashboardStorageIT extends Scenario {
         press("[data-action=share-close]");
         confirm("sfo share close demo", "");
         browser.awaitText(".page", "No SMB client has a file open");
-        show(UP);
+        show(DOWN);
+        browser.awaitText(".page", "tank/homes/bert/f");
+        photograph("audit");
+        show(UP + UP);
         b.sfo.must("share destroy demo homes --smb -y");
+    }
+
+    private void namesTheServerAndDisablesAUser() throws IOException {
+        visit("shares", "Server name of demo: none");
+        submit("[data-action=group-set]", "files,oldserver");
+        confirm("sfo group set demo --server-name=files,oldserver", "");
+        browser.awaitText(".page", "Server name of demo: files, oldserver");
+
+        visit("users", "bert");
+        press("[aria-label='Disable: user bert']");
+        confirm("sfo user set demo bert --disable", "");
+        assertThat(asBert("ls")).contains("ACCOUNT_DISABLED");
+        browser.awaitText(".page", "Disabled");
+        photograph("disabled-user");
+        press("[aria-label='Enable: user bert']");
+        confirm("sfo user set demo bert --enable", "");
+        assertThat(asBert("ls")).isEmpty();
     }
 
     private void refusesAnExportWithoutClientsOrOfPrivateFiles() throws IOException {
