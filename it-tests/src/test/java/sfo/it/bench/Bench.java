@@ -114,9 +114,9 @@ public final class Bench implements Callable<Integer> {
     private boolean btrfs;
 
     @Option(
-            names = "--quotas",
-            description = "for --clients: compare btrfs without and with quotas, instead of the two durability modes")
-    private boolean quotas;
+            names = "--office",
+            description = "for --clients: compare plain shares on btrfs with a quota and with an audit")
+    private boolean office;
 
     @Option(
             names = "--workloads",
@@ -251,8 +251,8 @@ public final class Bench implements Callable<Integer> {
         if (btrfs && !clients) {
             return Optional.of("--btrfs: expected together with --clients");
         }
-        if (quotas && (!clients || btrfs)) {
-            return Optional.of("--quotas: expected together with --clients, and without --btrfs");
+        if (office && (!clients || btrfs)) {
+            return Optional.of("--office: expected together with --clients, and without --btrfs");
         }
         if (tunnel && !pacemaker.contains(Comparison.Part.workloads)) {
             return Optional.of("--tunnel: expected together with --pacemaker workloads");
@@ -351,7 +351,7 @@ public final class Bench implements Callable<Integer> {
         return new ClientBenchmark(
                 bench,
                 engine.orElse(Engine.BUILTIN),
-                quotas ? ClientStacks.QUOTAS : btrfs ? ClientStacks.FILE_SYSTEMS : ClientStacks.MODES,
+                office ? ClientStacks.OFFICE : btrfs ? ClientStacks.FILE_SYSTEMS : ClientStacks.MODES,
                 workloads.orElse(Pattern.compile("")));
     }
 

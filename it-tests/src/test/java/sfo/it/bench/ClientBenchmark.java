@@ -82,7 +82,7 @@ final class ClientBenchmark {
                 .sh(
                         "cd %s; for d in smb nfs; do mkdir $d/list; seq -f $d/list/%%g.txt %s | xargs touch; done; sync -f ."
                                 .formatted(stack.root(), listedFiles));
-        if (comparesQuotas() && groups.contains(stack.name())) {
+        if (comparesOfficeOptions() && groups.contains(stack.name())) {
             // Counting the usage takes longer when snapshots share the files.
             for (int snapshot = 0; snapshot < SNAPSHOTS; snapshot++) {
                 cluster.home().sfo.must("snapshot create " + stack.name() + "/tank s" + snapshot);
@@ -90,8 +90,8 @@ final class ClientBenchmark {
         }
     }
 
-    private boolean comparesQuotas() {
-        return groups.equals(ClientStacks.QUOTAS);
+    private boolean comparesOfficeOptions() {
+        return groups.equals(ClientStacks.OFFICE);
     }
 
     /**
@@ -147,9 +147,9 @@ final class ClientBenchmark {
     }
 
     private void print(List<Stack> stacks) {
-        Stack baseline = stacks.get(comparesQuotas() ? 1 : 0);
+        Stack baseline = stacks.get(comparesOfficeOptions() ? 1 : 0);
         System.out.println("Medians of " + bench.runs + " rounds: time, ratio to "
-                + (comparesQuotas() ? baseline.name() : "the plain servers")
+                + (comparesOfficeOptions() ? baseline.name() : "the plain servers")
                 + ", [flushes per operation, active + standby]");
         for (ClientWorkload workload : selected.stream().flatMap(List::stream).toList()) {
             System.out.printf("%-37s", workload);

@@ -26,8 +26,8 @@ final class ClientStacks {
     /** The groups that compare the file systems, both with strict durability. */
     static final List<String> FILE_SYSTEMS = List.of("ext4", "btrfs");
 
-    /** The groups that show what quotas cost. Both are on btrfs, with strict durability and some snapshots. */
-    static final List<String> QUOTAS = List.of("btrfs", "quota");
+    /** The groups that show what quotas and the audit cost. All are on btrfs, with strict durability and some snapshots. */
+    static final List<String> OFFICE = List.of("btrfs", "quota", "audit");
 
     /** The field of a block device's {@code stat} file that counts flushes. */
     private static final int FLUSH_FIELD = 15;
@@ -100,14 +100,16 @@ final class ClientStacks {
         a.sfo.must("cdp create %s/tank --fs %s --size %sM --engine %s --backing a=%s --backing b=%s"
                 .formatted(
                         group,
-                        names.equals(QUOTAS) ? "btrfs" : FILE_SYSTEMS.contains(group) ? group : "ext4",
+                        names.equals(OFFICE) ? "btrfs" : FILE_SYSTEMS.contains(group) ? group : "ext4",
                         volumeMebibytes,
                         engine.word(),
                         stack.drives().get(0).device(),
                         stack.drives().get(1).device()));
         a.sh("cd " + stack.root() + "; mkdir -m 777 smb nfs");
         String quota = group.equals("quota") ? " --quota " + volumeMebibytes + "M" : "";
-        a.sfo.must("share create %1$s %1$s-smb --smb --guest --volume tank --path smb".formatted(group) + quota);
+        a.sfo.must("share create %1$s %1$s-smb --smb --guest --volume tank --path smb".formatted(group)
+                + quota
+                + (group.equals("audit") ? " --audit" : ""));
         a.sfo.must("share create %1$s %1$s-nfs --nfs --volume tank --path nfs --client 10.77.0.0/24".formatted(group)
                 + quota);
         a.sfo.must("target create " + group + " vm --client 10.77.0.0/24 --volume tank --size " + lunMebibytes + "M");
