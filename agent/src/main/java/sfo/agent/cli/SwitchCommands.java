@@ -55,8 +55,8 @@ final class SwitchCommands extends CommandGroup {
             modelTransformer = PassOptions.class,
             description = {
                 "Run a read-only command on every member of GROUP, or on every appliance, and show the answers together.",
-                "The command is one of: status, members, check, plan, history, clients, version, group show, share list, target"
-                        + " list, job list, job show, volume show, snapshot list, backup list, backup show, backup diff, checkpoint show,"
+                "The command is one of: status, members, check, plan, history, clients, version, group show, share list, share usage,"
+                        + " target list, job list, job show, volume show, snapshot list, backup list, backup show, backup diff, checkpoint show,"
                         + " cert show, alert list, plugin list.",
                 "The exit code is the highest of all appliances. An appliance that does not respond within 4 seconds"
                         + " counts as 6, and one with an older release as 3."

@@ -38,7 +38,7 @@ class AutoServiceTest {
         assertThatThrownBy(() -> service(Kind.SNAP, Retention.NONE, "", false, Selection.NONE))
                 .hasMessageContaining("--keep");
         assertThatThrownBy(() -> service(Kind.SCRUB, seven, "", false, Selection.NONE))
-                .hasMessageContaining("for a --snap service");
+                .hasMessageContaining("for a --snap job");
         assertThatThrownBy(() -> service(Kind.SNAP, seven, "/x", false, Selection.NONE))
                 .hasMessageContaining("only --sync and --tier");
         assertThatThrownBy(() -> service(Kind.SYNC, Retention.NONE, "", false, Selection.NONE))

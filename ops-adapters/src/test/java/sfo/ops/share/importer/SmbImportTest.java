@@ -152,7 +152,7 @@ class SmbImportTest {
         assertThat(read("vfs objects = acl_xattr full_audit~ACL_xattr : IgnoreSystem ACLs = yes~fruit:model = x", "")
                         .share()
                         .options())
-                .isEqualTo(Map.of("vfs objects", "acl_xattr", "acl_xattr:ignore system acls", "yes"));
+                .isEqualTo(Map.of("vfs objects", "acl_xattr", "acl_xattr:ignore system acls", "yes", "audit", "yes"));
     }
 
     private Imported read(String global, String own) throws Exception {
