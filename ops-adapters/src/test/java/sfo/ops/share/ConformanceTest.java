@@ -128,7 +128,8 @@ class ConformanceTest extends Sandbox {
     private static void startPlainSamba(GroupServers servers, Server server, Path volume, Map<String, String> features)
             throws Exception {
         Files.createDirectories(server.folder());
-        StringBuilder config = new StringBuilder("[global]\nsmb ports = 445\n");
+        // Like a group without a guest share, it keeps anonymous clients from IPC$, which session.reauth7 needs.
+        StringBuilder config = new StringBuilder("[global]\nsmb ports = 445\nrestrict anonymous = 2\n");
         for (String key :
                 List.of("private dir", "state directory", "lock directory", "cache directory", "pid directory")) {
             config.append(key + " = " + server.folder() + "\n");
