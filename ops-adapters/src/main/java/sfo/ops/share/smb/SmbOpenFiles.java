@@ -105,6 +105,4 @@ public final class SmbOpenFiles {
                 .filter(session -> session.uid() == uid || ofConnection.size() == 1)
                 .findFirst();
     }
-
-    /** Samba names the share's own directory ".". */
 }
