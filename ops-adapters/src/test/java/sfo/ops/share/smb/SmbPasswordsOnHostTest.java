@@ -118,7 +118,7 @@ class SmbPasswordsOnHostTest extends Sandbox {
         set("daemon", "own");
         passwords.settle(host.group, state, List.of(daemon, bin), call());
         logIn("daemon", "own");
-        logIn("bin", staged.get(bin));
+        logIn("bin", "Grüße \uD83D\uDD11");
 
         String sid = sidOf("bin");
         passwords.remove(host.group, state, "bin", call());
