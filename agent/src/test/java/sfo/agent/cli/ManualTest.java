@@ -214,7 +214,7 @@ class ManualTest {
     }
 
     /**
-     * The setups in which the manual's examples are tried: a pair, another share on btrfs, no volume, no group, a witness, a ZFS pool, and a
+     * The setups in which the manual's examples are tried: a pair, btrfs, another share on btrfs, no volume, no group, a witness, a ZFS pool, and a
      * spare and a unit. Each example must succeed in at least one setup.
      */
     private static Stream<FakeOperations> situations() {
@@ -252,7 +252,9 @@ class ManualTest {
                 "tank", tank.bytes(), Volume.FileSystem.BTRFS, tank.mode(), tank.onLinkLoss(), tank.port(), Map.of());
         withSales.groups.set(
                 0, FakeOperations.view(g1.withVolumes(List.of(btrfs)).withShares(List.of(sales)), "a"));
-        return Stream.of(new FakeOperations(), withSales, noVolume, noGroup, withWitness, withPool, withSpare);
+        FakeOperations onBtrfs = new FakeOperations();
+        onBtrfs.groups.set(0, FakeOperations.view(g1.withVolumes(List.of(btrfs)), "a"));
+        return Stream.of(new FakeOperations(), onBtrfs, withSales, noVolume, noGroup, withWitness, withPool, withSpare);
     }
 
     private static String outcome(FakeOperations agent, String... argv) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.agent.control.client.ControlSocket;
@@ -79,7 +80,7 @@ public final class ExampleRun {
 
     /** The directories {@code /root}, {@code /etc}, {@code /tmp} and {@code /archive} are those in the cluster's. */
     public void runTaken(Node node, String example) {
-        Path directory = node.home().getParent();
+        Path directory = Objects.requireNonNull(node.home().getParent());
         // Simulated mirrors and snapshots copy whole files, so the LUNs must be small.
         String line = example.startsWith("target ")
                 ? SIZE.matcher(example).replaceAll(size -> 16 + Integer.parseInt(size.group(1)) / 20 + "M")

@@ -59,7 +59,7 @@ final class ShareUsage extends Look.AtGroup {
     static String summary(List<QuotaUsage> usage) {
         return usage.stream()
                 .max(Comparator.comparing((QuotaUsage folder) -> !folder.enforced())
-                        .thenComparing(QuotaUsage::percent))
+                        .thenComparingLong(QuotaUsage::percent))
                 .map(fullest -> (usage.size() > 1 ? "fullest of " + usage.size() + ": " : "used: ") + used(fullest))
                 .orElse("");
     }

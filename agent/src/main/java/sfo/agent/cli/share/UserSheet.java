@@ -100,7 +100,7 @@ public record UserSheet(List<Row> rows, Map<Row, String> passwords, List<String>
                     lines,
                     lines.stream()
                             .filter(line -> line.likenessToHeader() > 0)
-                            .max(Comparator.comparing(Line::likenessToHeader)),
+                            .max(Comparator.comparingLong(Line::likenessToHeader)),
                     broken);
         }
     }

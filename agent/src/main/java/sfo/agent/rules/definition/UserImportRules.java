@@ -83,7 +83,7 @@ public final class UserImportRules {
                 draft = UserRules.ofAnySize(draft, user);
                 users.put(row, user);
             } catch (Invalid e) {
-                throw atLine(row.line(), e.getMessage());
+                throw atLine(row.line(), String.valueOf(e.getMessage()));
             }
         }
         return new Plan(group, ShareLimits.sendable(draft), users);

@@ -372,7 +372,7 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                             known,
                             surveys);
                 } catch (Invalid e) {
-                    throw UserImportRules.atLine(row.line(), e.getMessage());
+                    throw UserImportRules.atLine(row.line(), String.valueOf(e.getMessage()));
                 }
             }
             return completedFuture(true);
