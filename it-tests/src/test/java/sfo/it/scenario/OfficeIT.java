@@ -36,7 +36,7 @@ class OfficeIT extends Scenario {
 
     @Test
     void everythingHoldsAfterAPowerCutAndARestoreOnDrbd() throws IOException {
-        serve(ownKernels().engine(Engine.DRBD).groupName("g1").volume("--size 512M --fs btrfs"));
+        serve(ownKernels().engine(Engine.DRBD).groupName("g1").volume("--size 300M --fs btrfs"));
         moveInAndWork();
         a.sfo.must("snapshot create g1/tank before");
 
