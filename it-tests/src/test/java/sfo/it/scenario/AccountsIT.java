@@ -256,6 +256,7 @@ class AccountsIT extends Scenario {
                 sid=$(net -s smb.conf getlocalsid | sed 's/.* //')
                 smbcacls $client report --numeric --set "ACL:$sid-1000:ALLOWED/0/FULL,ACL:$sid-1001:ALLOWED/0/READ" >&2
                 kill -- -$(cat smbd.pid)
+                sed -i /interfaces/d smb.conf
                 echo $sid
                 """).strip();
     }
