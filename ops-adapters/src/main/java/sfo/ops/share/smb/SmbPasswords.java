@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -162,17 +163,12 @@ public final class SmbPasswords {
                     staged.lines()
                             .filter(line -> !present.containsAll(names(line)))
                             .collect(Collectors.joining("\n", "", "\n")));
-            String output = run(
-                    group,
-                    state,
-                    "",
-                    call,
-                    "pdbedit",
-                    "-s",
-                    "--option=algorithmic rid base=" + FIRST_RID,
-                    "--import=smbpasswd:" + missing);
-            if (!users(group, state, call).containsAll(names(staged))) {
-                throw new HostException("pdbedit did not set every password: " + ToolOutput.summary(output));
+            String output = addFrom(missing, group, state, call);
+            Set<String> lacking = new TreeSet<>(names(staged));
+            lacking.removeAll(users(group, state, call));
+            if (!lacking.isEmpty()) {
+                throw new HostException(lacking.size() + " users got no password, among them "
+                        + lacking.iterator().next() + ": " + ToolOutput.summary(output));
             }
             flush(state, call);
         }
@@ -181,6 +177,32 @@ public final class SmbPasswords {
             expected.remove(state);
         }
         return due;
+    }
+
+    /** Adds the users of an smbpasswd(5) file, and returns the output of pdbedit. */
+    private String addFrom(Path file, String group, Path state, Call call) throws HostException {
+        Path directory = servers.server(group, "import").folder();
+        RunFiles.delete(directory);
+        RunFiles.folder(directory, "rwx------");
+        try {
+            Path converted = directory.resolve("passdb.tdb");
+            String output = run(
+                    group,
+                    state,
+                    "",
+                    call,
+                    "pdbedit",
+                    "-s",
+                    "--option=algorithmic rid base=" + FIRST_RID,
+                    "--import=smbpasswd:" + file,
+                    "--export=tdbsam:" + converted);
+            if (Files.exists(converted)) {
+                PassdbMerge.add(exec, converted, state.resolve("private/passdb.tdb"), call);
+            }
+            return output;
+        } finally {
+            RunFiles.delete(directory);
+        }
     }
 
     private boolean applyDisabled(String group, Path state, List<GroupUser> users, Call call) throws HostException {
