@@ -189,7 +189,7 @@ class DashboardStorageIT extends Scenario {
         visit("shares", SHARE);
         submit(
                 "[data-action=share-create]",
-                "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30" + TAB + "20M" + TAB + DOWN);
+                "homes" + TAB.repeat(4) + DOWN.repeat(4) + TAB.repeat(3) + "30" + TAB + "20M" + TAB + DOWN + TAB + TAB);
         confirm("--homes --audit --recycle=30 --quota=20M", "");
         StockClients clients = StockClients.of(cluster);
         assertThat(clients.smbError(
