@@ -19,6 +19,14 @@ final class PassdbMerge {
 
     private PassdbMerge() {}
 
+    /** Samba depends on them on Debian 12, but not on Debian 13. */
+    static void requireTools() throws HostException {
+        if (Exec.find("tdbtool").isEmpty()) {
+            throw new HostException(
+                    "the command tdbtool is missing. No changes were made. On each member, run: apt-get install tdb-tools");
+        }
+    }
+
     /**
      * Replaces no user. The caller must verify the result, because tdbtool exits with 0 after an error. It adds nobody
      * if a command exceeds 1,021 characters, which takes a full name of more than 140 bytes.

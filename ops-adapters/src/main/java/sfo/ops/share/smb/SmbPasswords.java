@@ -113,6 +113,7 @@ public final class SmbPasswords {
         if (Files.exists(file)) {
             throw new HostException("another import of users has not finished. No changes were made.");
         }
+        PassdbMerge.requireTools();
         // This creates the database, and shows that pdbedit works while the import can still be refused.
         run(group, state, "", call, "pdbedit", "-s", "--list");
         flush(state, call);
