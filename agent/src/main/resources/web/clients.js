@@ -75,7 +75,7 @@ function auditList(rows, group) {
     text: (/** @type {AuditEvent} */ event) => Object.values(event).join(' '),
     none: empty('Nothing is recorded. Changes are recorded only in shares with an audit.'),
     render: table(columns, (/** @type {AuditEvent} */ event) => JSON.stringify(event)),
-  }), rows.length > 0 && muted('This page has at most 1,000 events. To search all of them, run: ', h('code', {}, `sfo audit ${group} --path PATH`))];
+  }), rows.length > 0 && h('footer', {}, 'This page has at most 1,000 events. To search all of them, run: ', h('code', {}, `sfo audit ${group} --path PATH`))];
 }
 
 /** Each listing's action, its interval and its view. Reading the audit log can take seconds. */
