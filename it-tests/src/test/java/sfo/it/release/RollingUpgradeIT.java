@@ -3,6 +3,8 @@ package sfo.it.release;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,12 +14,15 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Shell;
+import sfo.it.cluster.client.KernelClient;
+import sfo.it.cluster.client.Program;
+import sfo.it.cluster.client.Protocol;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 import sfo.testing.Released;
 
-/** Upgrades a pair from the previous release, one member at a time, while an NFS client writes. */
+/** Upgrades a pair from the previous release, one member at a time, while clients write. */
 @HostTest
 @LongTest
 @Tag("I4")
@@ -30,6 +35,38 @@ class RollingUpgradeIT extends Scenario {
     @ValueSource(strings = {"b", "a"})
     void fromThePreviousRelease(String first) throws Exception {
         upgradeInOrder(Release.previous(), first);
+    }
+
+    @Test
+    void programsOnKernelClientsLoseNothing() throws Exception {
+        create(localServers().tools("git", "tgtd", "mkfs.btrfs").shares("").volume("--size 300M --fs btrfs"));
+        Release.build(Release.previous()).install(cluster);
+        cluster.serve();
+        a.sfo.must("target create demo vm --volume tank --size 32M");
+        KernelClient linux = KernelClient.boot(cluster, 1);
+        List<RunningClient> errorFree = List.of(
+                linux.mount(Protocol.NFS3, "n").start(Program.CREATE),
+                linux.mount(Protocol.NFS4, "n").start(Program.SQLITE),
+                linux.mount(Protocol.ISCSI, "vm").start(Program.COPY));
+        RunningClient smb = linux.mount(Protocol.SMB, "s").start(Program.APPEND);
+        cluster.awaitReady(a);
+
+        long since = System.nanoTime();
+        upgrade(b, smb);
+        cluster.awaitReady(a);
+        upgrade(a, smb);
+        cluster.awaitReady(a);
+        assertThat(smb.errors(since))
+                .as("only the move makes an SMB client reopen its files")
+                .isEmpty();
+        b.sfo.must("move demo --to b -y");
+
+        Stream.concat(errorFree.stream(), Stream.of(smb)).forEach(program -> {
+            program.awaitWrite();
+            System.out.println(program.report(since));
+            program.assertNothingLost();
+        });
+        assertThat(errorFree).flatMap(program -> program.errors(since)).isEmpty();
     }
 
     @Test
