@@ -224,7 +224,9 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                                                             user.uid(),
                                                             user.primaryGroup(),
                                                             user.groups(),
-                                                            user.formerGroups())));
+                                                            user.formerGroups(),
+                                                            List.of(),
+                                                            user.disabled())));
                 });
     }
 
