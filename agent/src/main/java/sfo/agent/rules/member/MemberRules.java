@@ -64,7 +64,7 @@ public final class MemberRules {
             case Input.ReceiverProbed in -> m.giver.onReceiverProbed(in);
             case Input.SagaAdjusted in -> m.change.onAdjusted(in);
             case Input.SagaServes in -> m.change.onSagaServes(in);
-            case Input.ServerEnded _ -> m.health.inspectSoon();
+            case Input.ServerEnded _ -> m.health.onServerEnded();
             case Input.ResourcesProbed in -> m.escalation.onInspected(in);
             case Input.HealthChecked in -> {
                 m.health.onChecked(in);

@@ -256,8 +256,9 @@ class MemberRulesTest {
                         .problems())
                 .isEmpty();
 
-        Memory ended =
-                decide(serving, well.memory(), 30_000, new Input.ServerEnded()).memory();
+        Decision atOnce = decide(serving, well.memory(), 30_000, new Input.ServerEnded());
+        assertThat(atOnce.effects()).contains(look);
+        Memory ended = atOnce.memory();
         assertThat(decide(serving, well.memory(), 30_100, new Input.Tick()).effects())
                 .doesNotContain(look);
         assertThat(decide(serving, ended, 30_100, new Input.Tick()).effects()).contains(look);

@@ -260,6 +260,14 @@ public final class HealthMachine {
                 && faults().stream().noneMatch(Ladder::barsInspection);
     }
 
+    /** Inspects now, because clients are waiting, and again at the next tick, because a repair needs two results. */
+    public void onServerEnded() {
+        if (context.exists() && mayInspect()) {
+            context.tellSaga(term().orElseThrow(), new SagaRequest.Look());
+        }
+        inspectSoon();
+    }
+
     /** Inspects as soon as no operation is in progress. */
     public void inspectSoon() {
         memory = memory.withInspection(inspection(), context.now().nanos());
