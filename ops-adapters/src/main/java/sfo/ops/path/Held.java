@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import com.sun.jna.Native;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -27,6 +28,8 @@ public final class Held implements AutoCloseable {
     private static final Path SELF = Path.of("/proc/self");
     /** Nothing exists below this, so converting such a path to a URI reads no disk. */
     private static final Path NOWHERE = Path.of("/dev/null");
+
+    private static final Charset FILE_NAMES = Charset.forName(System.getProperty("sun.jnu.encoding"));
     /** False only for the embedded adapters, whose clients cannot create links. */
     private static final boolean HAS_DESCRIPTORS = hasDescriptors();
 
@@ -175,8 +178,13 @@ public final class Held implements AutoCloseable {
         return !HAS_DESCRIPTORS || owner.equals(0) || owner.equals(Files.getAttribute(SELF, "unix:uid"));
     }
 
-    /** The bytes of an absolute path, with a final zero. A URI is the only way to get them. */
+    /** The bytes of an absolute path, with a final zero. */
     public static byte[] terminated(Path path) {
+        String text = path.normalize().toString();
+        if (text.indexOf('\uFFFD') < 0) {
+            return (text + "\0").getBytes(FILE_NAMES);
+        }
+        // Only a URI has the bytes that Java cannot decode. It is slow, because it costs a failed stat(2).
         String escaped = NOWHERE.resolve(Path.of("/").relativize(path))
                 .toUri()
                 .getRawPath()

@@ -3,12 +3,16 @@ package sfo.ops.path;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.Samples;
 import sfo.ops.Sandbox;
 import sfo.ops.iscsi.TargetChecks;
@@ -26,6 +30,13 @@ class HeldTest extends Sandbox {
     void createVolume() {
         require();
         sh("mkdir -p outside tank/.sfo tank/data/docs");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/, 2f00", "/a/./b, 2f612f6200", "/%C3%A9, 2fc3a900", "/%E9, 2fe900", "/%EF%BF%BD, 2fefbfbd00"})
+    void aPathKeepsItsBytes(String escaped, String bytes) {
+        assertThat(HexFormat.of().formatHex(Held.terminated(Path.of(URI.create("file://" + escaped)))))
+                .isEqualTo(bytes);
     }
 
     @Test

@@ -7,11 +7,10 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import sfo.ops.snapshot.files.Metadata;
 import sfo.ops.snapshot.files.Tree;
 
@@ -28,12 +27,15 @@ public record Entry(String path, Metadata metadata, long size, String link, Stri
     static final String RECENT = "~";
 
     private static final Pattern ESCAPED = Pattern.compile("%([0-9a-f]{2})");
+    private static final Pattern LINK = Pattern.compile("[\\d-]{0,40}");
     private static final Pattern LEAVES_TREE = Pattern.compile("^/|//|/$|%00|%2[ef]|(^|/)\\.\\.?(/|$)");
 
     /** @throws IllegalArgumentException if the line is damaged */
     public static Entry parse(String line) {
         String[] fields = line.split("\t", -1);
-        if (fields.length != 13 || LEAVES_TREE.matcher(fields[0]).find() || !fields[10].matches("[\\d-]{0,40}")) {
+        if (fields.length != 13
+                || LEAVES_TREE.matcher(fields[0]).find()
+                || !LINK.matcher(fields[10]).matches()) {
             throw new IllegalArgumentException("invalid entry " + line);
         }
         Map<String, String> attributes = new TreeMap<>();
@@ -63,24 +65,23 @@ public record Entry(String path, Metadata metadata, long size, String link, Stri
 
     public String line() {
         Instant modified = metadata.modified();
-        return Stream.of(
-                        path,
-                        Integer.toOctalString(metadata.mode()),
-                        metadata.uid(),
-                        metadata.gid(),
-                        modified.getEpochSecond(),
-                        modified.getNano(),
-                        metadata.device(),
-                        escape(metadata.target()),
-                        metadata.attributes().entrySet().stream()
-                                .map(each -> encode(each.getKey()) + ":" + encode(each.getValue()))
-                                .collect(Collectors.joining(",")),
-                        size,
-                        link,
-                        version,
-                        sum)
-                .map(String::valueOf)
-                .collect(Collectors.joining("\t"));
+        StringJoiner attributes = new StringJoiner(",");
+        metadata.attributes().forEach((name, value) -> attributes.add(encode(name) + ":" + encode(value)));
+        return String.join(
+                "\t",
+                path,
+                Integer.toOctalString(metadata.mode()),
+                Integer.toString(metadata.uid()),
+                Integer.toString(metadata.gid()),
+                Long.toString(modified.getEpochSecond()),
+                Integer.toString(modified.getNano()),
+                Long.toString(metadata.device()),
+                escape(metadata.target()),
+                attributes.toString(),
+                Long.toString(size),
+                link,
+                version,
+                sum);
     }
 
     private static String encode(String bytes) {
@@ -106,8 +107,11 @@ public record Entry(String path, Metadata metadata, long size, String link, Stri
     }
 
     public static String unescape(String text) {
-        return ESCAPED.matcher(text)
-                .replaceAll(hex -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(hex.group(1), 16))));
+        return text.indexOf('%') < 0
+                ? text
+                : ESCAPED.matcher(text)
+                        .replaceAll(hex ->
+                                Matcher.quoteReplacement(Character.toString(Integer.parseInt(hex.group(1), 16))));
     }
 
     /** The escaped form of a path that an operator has typed. */

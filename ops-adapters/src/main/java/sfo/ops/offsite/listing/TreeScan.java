@@ -158,9 +158,7 @@ public final class TreeScan {
 
     private static String escaped(Path path) {
         byte[] bytes = Tree.terminated(path);
-        return path.equals(Tree.TOP)
-                ? ""
-                : Entry.escape(new String(bytes, 1, bytes.length - 2, StandardCharsets.ISO_8859_1));
+        return Entry.escape(new String(bytes, 1, bytes.length - 2, StandardCharsets.ISO_8859_1));
     }
 
     private Entry entry(Path path, Limits limits, Instant began) throws IOException {

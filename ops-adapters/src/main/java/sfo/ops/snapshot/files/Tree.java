@@ -75,9 +75,6 @@ public record Tree(Path root) {
 
     /** The path as text that {@link #named} accepts. A byte that is not valid UTF-8 is written as {@code \xE9}. */
     public static String text(Path path) {
-        if (path.equals(TOP)) {
-            return "/";
-        }
         byte[] bytes = terminated(TOP.resolve(path));
         int start = path.isAbsolute() ? 0 : 1;
         ByteBuffer rest = ByteBuffer.wrap(bytes, start, bytes.length - 1 - start);
