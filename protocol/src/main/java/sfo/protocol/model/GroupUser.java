@@ -105,6 +105,11 @@ public record GroupUser(
         return new GroupUser(name, uid, primaryGroup, groups, changed, adoptedGroups, disabled);
     }
 
+    /** Forgets which of the user's Unix groups were adopted, which the previous release cannot store. */
+    public GroupUser withoutAdoptedGroups() {
+        return new GroupUser(name, uid, primaryGroup, groups, formerGroups, List.of(), disabled);
+    }
+
     public GroupUser withDisabled(Optional<Boolean> changed) {
         return new GroupUser(name, uid, primaryGroup, groups, formerGroups, adoptedGroups, changed);
     }

@@ -142,6 +142,7 @@ class UserRulesTest {
         GroupUser stored =
                 Json.read(Json.text(disabled), GroupDefinition.class).users().getFirst();
         assertThat(stored.mayLogOn()).isFalse();
+        assertThat(stored.withoutAdoptedGroups().mayLogOn()).isFalse();
         assertThat(made("sam", Optional.empty(), Map.of(), stored)).isEqualTo(SAM);
         assertThat(Json.text(SAM)).doesNotContain("disabled");
     }

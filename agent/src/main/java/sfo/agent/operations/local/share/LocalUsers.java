@@ -215,18 +215,7 @@ public record LocalUsers(GroupsPart part, GroupAccess access) implements UserOpe
                     return user.adoptedGroups().isEmpty()
                             ? next.run(now, user)
                             : canRemember(now)
-                                    .thenCompose(can -> next.run(
-                                            now,
-                                            can
-                                                    ? user
-                                                    : new GroupUser(
-                                                            user.name(),
-                                                            user.uid(),
-                                                            user.primaryGroup(),
-                                                            user.groups(),
-                                                            user.formerGroups(),
-                                                            List.of(),
-                                                            user.disabled())));
+                                    .thenCompose(can -> next.run(now, can ? user : user.withoutAdoptedGroups()));
                 });
     }
 
