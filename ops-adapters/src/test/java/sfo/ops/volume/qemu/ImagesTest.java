@@ -133,10 +133,16 @@ class ImagesTest extends Sandbox {
         Backing image = new Backing(small.resolve("image"), volume);
         image.make();
         VolumeParts side = pair.a.side();
-        side.core.holdInstant(volume.bytes(), CoreDaemon.rawImage(image), Optional.empty(), call());
         String[] read = {"qemu-io", "-rf", "raw", "-c", "read 0 4k", "nbd+unix:///instant?socket=" + side.front.socket()
         };
-        EXEC.need(call(), read);
+        // The file system's own writes would fill the image before it has been read.
+        run("fsfreeze", "--freeze", pair.a.point());
+        try {
+            side.core.holdInstant(volume.bytes(), CoreDaemon.rawImage(image), Optional.empty(), call());
+            EXEC.need(call(), read);
+        } finally {
+            run("fsfreeze", "--unfreeze", pair.a.point());
+        }
         run("dd", "if=/dev/urandom", "of=" + file, "bs=1M", "count=4", "conv=notrunc,fsync");
         assertThat(EXEC.run(call(), read).ok()).isFalse();
         assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
