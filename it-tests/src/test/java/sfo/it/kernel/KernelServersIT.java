@@ -103,9 +103,11 @@ class KernelServersIT extends Scenario {
         a.sfo.must("target create demo vm --everyone --volume tank" + " --size 16M".repeat(4));
         for (Node member : cluster.members()) {
             // Put the destinations on the data disk, because /run cannot store the attributes that Samba gives files.
-            String link = "cd " + member.data() + "; mkdir -p copies archive; ln -s $PWD/copies $PWD/archive /run";
-            member.sh(link);
-            MachineNode.of(member).atBoot(link);
+            // A job accepts a member's own disk only if it has the same mount point as the other member's.
+            String mounts = "cd " + member.data()
+                    + "; for d in copies archive; do mkdir -p $d /run/$d; mount --bind $d /run/$d; done";
+            member.sh(mounts);
+            MachineNode.of(member).atBoot(mounts);
         }
         for (String service : List.of(
                 "snap --snap --keep 2",
