@@ -19,6 +19,7 @@ import sfo.agent.tls.Keys;
 import sfo.config.load.Settings;
 import sfo.config.load.SettingsErrors;
 import sfo.config.load.SettingsFile;
+import sfo.ops.exec.ProcessStarts;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Invalid;
 
@@ -34,6 +35,11 @@ import sfo.protocol.model.Invalid;
             "3:Failed to start; no changes were made"
         })
 public final class Main implements Runnable {
+    static {
+        // This must precede the logger, which reads the environment.
+        ProcessStarts.chooseMechanism();
+    }
+
     private static final Logger log = LoggerFactory.getLogger(Main.class);
 
     @Option(names = "--config", paramLabel = "FILE", description = "Settings file of this appliance.")

@@ -11,7 +11,6 @@ import java.util.function.Function;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Architecture;
 import sfo.ops.exec.Bundled;
-import sfo.ops.exec.ProcessStarts;
 
 /**
  * Unpacks the agent's native libraries into its data directory before the libraries' own loaders run. Those loaders use
@@ -28,7 +27,6 @@ public final class NativeLibraries {
      * @throws StartRefused if a real appliance cannot run on this platform, or with this build
      */
     public static void load(Settings settings) {
-        ProcessStarts.chooseMechanism();
         Optional<String> missing = systemCalls(settings.data());
         if (settings.adapters().embedded().isPresent()) {
             return;

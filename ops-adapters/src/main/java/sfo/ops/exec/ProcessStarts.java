@@ -45,7 +45,7 @@ public final class ProcessStarts {
      * on disk has been updated. FORK copies the JVM's page tables: with a heap of 100 MiB, it takes 5.4 ms for each
      * command, and VFORK 0.6 ms. Java 25 deprecates VFORK, so later versions get FORK.
      *
-     * <p>This has no effect once a process has been started, which JNA does when it is loaded.
+     * <p>This has no effect once a process has been started, or the environment has been read.
      */
     public static void chooseMechanism() {
         String property = "jdk.lang.Process.launchMechanism";
