@@ -321,10 +321,12 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
                 state.undo().ifPresent(id -> undone.put(id, state.request().to()));
             }
         });
-        return views.stream()
+        // The oldest comes last, because it takes the longest on btrfs.
+        return views.reversed().stream()
                 .map(view -> view.withDetails(
                         space(catalog).of(view.id(), measuring), Optional.ofNullable(undone.get(view.id()))))
-                .toList();
+                .toList()
+                .reversed();
     }
 
     @Override

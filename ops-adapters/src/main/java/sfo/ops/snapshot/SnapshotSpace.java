@@ -16,6 +16,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.DaemonThreads;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.btrfs.ExclusiveBytes;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.snapshot.SnapshotVolume;
@@ -56,16 +57,7 @@ final class SnapshotSpace {
                         call));
             }
             if (catalog.store() instanceof BtrfsVolume btrfs) {
-                return Optional.of(sum(
-                        "(?m)^ *\\d+ +(\\d+) ",
-                        exec.need(
-                                call,
-                                "btrfs",
-                                "filesystem",
-                                "du",
-                                "-s",
-                                "--raw",
-                                btrfs.folder(id).orElseThrow().toString())));
+                return Optional.of(ExclusiveBytes.of(btrfs.folder(id).orElseThrow(), call));
             }
             Optional<String> dataset = LinuxSnapshotAccess.dataset(catalog.root());
             return dataset.isEmpty()

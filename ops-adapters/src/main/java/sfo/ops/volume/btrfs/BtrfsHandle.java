@@ -96,16 +96,27 @@ public final class BtrfsHandle implements AutoCloseable {
         request("count the usage of", QUOTA_RESCAN, argument(), ALREADY_RUNNING);
     }
 
+    /** See {@link TreeCursor.Requests}. */
+    boolean query(long number, ByteBuffer argument) throws IOException {
+        return send("search", number, argument, Libc.ENOENT);
+    }
+
     private static ByteBuffer argument() {
         return ByteBuffer.allocateDirect(4096).order(ByteOrder.nativeOrder());
     }
 
     /** @param harmless an errno that is no failure */
     private ByteBuffer request(String action, long number, ByteBuffer argument, int harmless) throws IOException {
-        if (RawLibc.ioctl(descriptor, new NativeLong(number), argument) < 0 && Native.getLastError() != harmless) {
+        send(action, number, argument, harmless);
+        return argument;
+    }
+
+    private boolean send(String action, long number, ByteBuffer argument, int harmless) throws IOException {
+        boolean done = RawLibc.ioctl(descriptor, new NativeLong(number), argument) >= 0;
+        if (!done && Native.getLastError() != harmless) {
             throw new IOException("btrfs cannot " + action + " " + path + ": " + Libc.strerror(Native.getLastError()));
         }
-        return argument;
+        return done;
     }
 
     @Override

@@ -1,10 +1,7 @@
 package sfo.ops.volume.repair;
 
-import com.sun.jna.Memory;
-import com.sun.jna.Pointer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -16,6 +13,9 @@ import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
 import sfo.ops.volume.BlockStat;
+import sfo.ops.volume.btrfs.Reference;
+import sfo.ops.volume.btrfs.TreeCursor;
+import sfo.ops.volume.btrfs.TreeCursor.Key;
 import sfo.ops.volume.fs.Mounts;
 
 /**
@@ -29,20 +29,10 @@ record Btrfs(Path root, Path subvolume, Path device, Path sysfs) {
     private static final long SYNC = 0x9408;
     private static final long SCRUB_CANCEL = 0x941C;
     private static final long FS_INFO = 0x8400941FL;
-    private static final long TREE_SEARCH_V2 = 0xC0709411L;
-    private static final long LOGICAL_INO = 0xC0389424L;
     private static final int ENOENT = 2;
     private static final int ENOTCONN = 107;
-    private static final int SEARCH_HEADER = 112;
-    private static final int ITEM_HEADER = 32;
-    private static final int RESULT_BYTES = 64 << 10;
-
-    record Key(long object, int type, long offset) {}
 
     record Item(Key key, ByteBuffer data) {}
-
-    /** A file that uses an address, and the offset of that address in the file. */
-    record Reference(long subvolume, long inode, long offset) {}
 
     /** Empty unless the disk is mounted as btrfs. */
     static Optional<Btrfs> on(Path disk) throws HostException {
@@ -120,44 +110,22 @@ record Btrfs(Path root, Path subvolume, Path device, Path sysfs) {
     /** The items of a tree between two keys, inclusive. A tree that does not exist has none. */
     List<Item> search(long tree, Key first, Key last) throws HostException {
         List<Item> items = new ArrayList<>();
-        ByteBuffer search = Descriptor.argument(SEARCH_HEADER + RESULT_BYTES);
-        search.putLong(0, tree)
-                .putLong(16, last.object)
-                .putLong(32, last.offset)
-                .putLong(48, -1);
-        search.putInt(60, last.type).putLong(104, RESULT_BYTES);
-        Key from = first;
-        while (true) {
-            search.putLong(8, from.object).putLong(24, from.offset).putInt(56, from.type);
-            search.putInt(64, Integer.MAX_VALUE);
-            if (!ioctl(TREE_SEARCH_V2, search, ENOENT) || search.getInt(64) == 0) {
-                return items;
-            }
-            int at = SEARCH_HEADER;
-            for (int left = search.getInt(64); left > 0; left--) {
-                Key key = new Key(search.getLong(at + 8), search.getInt(at + 24), search.getLong(at + 16));
-                byte[] data = new byte[search.getInt(at + 28)];
-                search.get(at + ITEM_HEADER, data);
-                items.add(new Item(key, ByteBuffer.wrap(data).order(ByteOrder.LITTLE_ENDIAN)));
-                at += ITEM_HEADER + data.length;
-                from = new Key(key.object, key.type, key.offset + 1);
-            }
+        TreeCursor cursor = new TreeCursor(this::query, tree, 0, last);
+        for (boolean more = cursor.seek(first); more; more = cursor.next()) {
+            ByteBuffer data = cursor.data();
+            items.add(new Item(
+                    cursor.key(), Descriptor.argument(data.limit()).put(data).clear()));
         }
+        return items;
     }
 
     /** Empty for free space and metadata. */
     List<Reference> references(long logical) throws HostException {
-        try (Memory result = new Memory(RESULT_BYTES)) {
-            ByteBuffer query = Descriptor.argument(56);
-            query.putLong(0, logical).putLong(8, RESULT_BYTES).putLong(48, Pointer.nativeValue(result));
-            List<Reference> found = new ArrayList<>();
-            if (ioctl(LOGICAL_INO, query, ENOENT)) {
-                for (long at = 16; at < 16 + 8L * result.getInt(8); at += 24) {
-                    found.add(new Reference(result.getLong(at + 16), result.getLong(at), result.getLong(at + 8)));
-                }
-            }
-            return found;
-        }
+        return Reference.to(logical, false, this::query);
+    }
+
+    private boolean query(long request, ByteBuffer argument) throws HostException {
+        return ioctl(request, argument, ENOENT);
     }
 
     /** Returns false for the errno {@code harmless}. Checks the UUID first, because the volume may have been unmounted. */

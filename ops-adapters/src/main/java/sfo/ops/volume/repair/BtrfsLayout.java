@@ -10,8 +10,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Comparison.Range;
+import sfo.ops.volume.btrfs.Reference;
+import sfo.ops.volume.btrfs.TreeCursor.Key;
 import sfo.ops.volume.repair.Btrfs.Item;
-import sfo.ops.volume.repair.Btrfs.Key;
 
 /**
  * Tells what a {@linkplain Btrfs#isVerifiable verifiable} file system stores where on its device, as of each call. The
@@ -162,7 +163,7 @@ record BtrfsLayout(Btrfs fs) implements Layout {
     }
 
     /** Where the device stores the whole extent at this offset of a file. */
-    List<Range> locate(Btrfs.Reference file) throws HostException {
+    List<Range> locate(Reference file) throws HostException {
         List<Item> extents = fs.search(
                 file.subvolume(),
                 new Key(file.inode(), FILE_EXTENT, Math.max(0, file.offset() - LONGEST_EXTENT)),

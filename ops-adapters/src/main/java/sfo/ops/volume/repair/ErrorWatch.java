@@ -19,6 +19,7 @@ import sfo.ops.exec.KernelLog;
 import sfo.ops.exec.Probe;
 import sfo.ops.volume.Comparison.Range;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.btrfs.Reference;
 
 /**
  * Repairs the errors that clients and scrubs meet on one volume. ZFS lists the files. For btrfs, the kernel's log tells where they are, and if btrfs
@@ -153,8 +154,7 @@ public final class ErrorWatch {
         }
         return found.group("logical") != null
                 ? layout.locate(number(found, "logical"), Mirror.PIECE)
-                : layout.locate(
-                        new Btrfs.Reference(number(found, "root"), number(found, "inode"), number(found, "offset")));
+                : layout.locate(new Reference(number(found, "root"), number(found, "inode"), number(found, "offset")));
     }
 
     private static long number(Matcher found, String group) {

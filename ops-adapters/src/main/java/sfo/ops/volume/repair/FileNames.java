@@ -28,6 +28,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
 import sfo.ops.exec.Poll;
 import sfo.ops.volume.Comparison.LocalCopy;
+import sfo.ops.volume.btrfs.Reference;
 import sfo.ops.volume.fs.Mounts;
 
 /** Finds the files that use given offsets of a mounted volume's device. */
@@ -79,8 +80,7 @@ record FileNames(LocalCopy copy) {
             OptionalLong logical = stripes.stream()
                     .flatMapToLong(stripe -> stripe.logicalOf(at).stream())
                     .findFirst();
-            for (Btrfs.Reference file :
-                    logical.isEmpty() ? List.<Btrfs.Reference>of() : fs.references(logical.getAsLong())) {
+            for (Reference file : logical.isEmpty() ? List.<Reference>of() : fs.references(logical.getAsLong())) {
                 List<Long> inode = List.of(file.subvolume(), file.inode());
                 if (!paths.containsKey(inode)) {
                     paths.put(inode, layout.paths(file.subvolume(), file.inode()));
