@@ -44,6 +44,12 @@ final class FaultRepair {
                 return "";
             }));
         }
+        if (fault.kind() == Fault.Kind.SERVER) {
+            actions.add(() -> runner.waiting(() -> {
+                health.killHungServer(plan.group(), fault.name());
+                return "";
+            }));
+        }
         for (Step step : sequence.stop()) {
             if (sequence.check().equals(Optional.of(step))) {
                 actions.add(() -> runner.waiting(() -> {

@@ -40,6 +40,9 @@ public interface HealthProbes {
     /** Kills a hung daemon of the volume. Throws if the daemon must not be restarted, because its disk has failed. */
     default void killHung(String group, String volume, Call call) throws HostException {}
 
+    /** Kills a server that does not respond. It would ignore a request to stop, and block any inspection. */
+    default void killHungServer(String group, String server) throws HostException {}
+
     /** Kills the processes that use a volume whose file system has failed, so that the volume can be unmounted. */
     default void evictUsers(String group, String volume) throws HostException {}
 

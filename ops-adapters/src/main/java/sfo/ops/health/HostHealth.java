@@ -16,6 +16,7 @@ import sfo.ops.api.HealthProbes;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.network.LinkProbes;
+import sfo.ops.server.GroupServers;
 import sfo.ops.volume.CountedProgress;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
@@ -43,6 +44,7 @@ public final class HostHealth implements HealthProbes {
      */
     public record Parts(
             Exec exec,
+            GroupServers servers,
             LinkProbes links,
             FileSystemCheck checker,
             BiFunction<String, Volume, VolumeHealth> backEnds,
@@ -124,7 +126,7 @@ public final class HostHealth implements HealthProbes {
                 volume.probe().assumeAsleep();
             }
         });
-        return new Watched(group, term, volumes, new ServerProbes(group));
+        return new Watched(group, term, volumes, new ServerProbes(group, parts.servers));
     }
 
     private VolumeWatch watch(String group, Volume volume, List<Share> shares, boolean served) {
@@ -193,7 +195,7 @@ public final class HostHealth implements HealthProbes {
                 .filter(WriteProbe::mayBeAsleep)
                 .toList();
         if (asleep.isEmpty() || found.stream().noneMatch(Fault::hangs)) {
-            return found;
+            return found.stream().map(watched.servers::failedIfIdle).toList();
         }
         asleep.forEach(probe -> probe.start(WRITE_INTERVAL, true));
         return found.stream().filter(fault -> !fault.hangs()).toList();
@@ -225,6 +227,11 @@ public final class HostHealth implements HealthProbes {
     }
 
     @Override
+    public void killHungServer(String group, String server) throws HostException {
+        watched(group).servers.killIfHung(server);
+    }
+
+    @Override
     public void evictUsers(String group, String volume) throws HostException {
         watch(group, volume).evictUsers();
     }
@@ -249,7 +256,7 @@ public final class HostHealth implements HealthProbes {
     public void onRepaired(String group) {
         groups.computeIfPresent(group, (name, last) -> {
             last.volumes.values().forEach(VolumeWatch::onRepaired);
-            return new Watched(last.group, last.term, last.volumes, new ServerProbes(last.group));
+            return new Watched(last.group, last.term, last.volumes, new ServerProbes(last.group, parts.servers));
         });
     }
 

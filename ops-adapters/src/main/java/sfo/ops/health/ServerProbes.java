@@ -17,11 +17,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Probe;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.iscsi.IscsiProbe;
 import sfo.ops.network.Namespace;
+import sfo.ops.server.GroupServers;
 import sfo.ops.share.nfs.NfsProbe;
 import sfo.ops.share.smb.SmbProbe;
 import sfo.protocol.model.Cidr;
@@ -39,6 +42,9 @@ final class ServerProbes {
     /** The delay before a second probe. It gives a deliberately restarted server time to come back. */
     private static final Duration SECOND_TRY = Duration.ofMillis(300);
 
+    /** The time for a last request to an idle server. It rules out a timeout that a pause of the whole host has caused. */
+    private static final Duration LAST_CHANCE = Duration.ofMillis(1_500);
+
     /** A line of /proc/net/udp with the remote port 53. */
     private static final Pattern TO_NAME_SERVER = Pattern.compile("(?m)^ *\\d+: \\S+ \\p{XDigit}+:0035 ");
 
@@ -47,7 +53,7 @@ final class ServerProbes {
     }
 
     /** @param name the last part of the ID of the plan step that starts the server */
-    private record Server(String name, String title, Request request) {}
+    private record Server(String name, String title, boolean byKernel, Request request) {}
 
     private final String group;
     private final Map<Server, Probe<Optional<Fault>>> probes = new LinkedHashMap<>();
@@ -55,14 +61,20 @@ final class ServerProbes {
     private final Map<String, Long> stoppedUntil = new ConcurrentHashMap<>();
     private final List<IscsiTarget> targets;
 
-    ServerProbes(GroupDefinition definition) {
+    private final GroupServers servers;
+
+    /** The servers that did nothing at all while they left the last requests unanswered. */
+    private final Set<String> idle = ConcurrentHashMap.newKeySet();
+
+    ServerProbes(GroupDefinition definition, GroupServers servers) {
+        this.servers = servers;
         group = definition.name();
         targets = definition.targets();
         if (has(definition, Share.Protocol.SMB)) {
-            add(new Server("smb", "SMB", SmbProbe::ping));
+            add(new Server("smb", "SMB", false, SmbProbe::ping));
         }
         if (has(definition, Share.Protocol.NFS)) {
-            add(new Server("nfs", "NFS", NfsProbe::ping));
+            add(new Server("nfs", "NFS", definition.byKernel().contains(KernelServer.NFS), NfsProbe::ping));
         }
         if (!definition.targets().isEmpty()) {
             // The kernel's target listens only on the failover addresses.
@@ -71,7 +83,11 @@ final class ServerProbes {
                     .filter(address -> !address.isV6() && definition.byKernel().contains(KernelServer.ISCSI))
                     .map(Cidr::address)
                     .findFirst();
-            add(new Server("iscsi", "iSCSI", (loopback, millis) -> IscsiProbe.ping(portal.orElse(loopback), millis)));
+            add(new Server(
+                    "iscsi",
+                    "iSCSI",
+                    definition.byKernel().contains(KernelServer.ISCSI),
+                    (loopback, millis) -> IscsiProbe.ping(portal.orElse(loopback), millis)));
         }
     }
 
@@ -84,14 +100,57 @@ final class ServerProbes {
     }
 
     void start() {
-        probes.forEach((server, probe) -> probe.start(probe.result().isPresent() ? Duration.ZERO : INTERVAL, () -> {
-            Optional<Fault> fault = ask(server);
-            if (fault.filter(found -> !found.hangs()).isEmpty()) {
+        probes.forEach((server, probe) ->
+                probe.start(probe.result().isPresent() ? Duration.ZERO : INTERVAL, () -> probe(server)));
+    }
+
+    private Optional<Fault> probe(Server server) {
+        Optional<Fault> fault = ask(server, TIMEOUT);
+        if (fault.filter(found -> !found.hangs()).isPresent()) {
+            LockSupport.parkNanos(SECOND_TRY.toNanos());
+            fault = ask(server, TIMEOUT);
+        }
+        if (fault.filter(Fault::hangs).isPresent() && isIdle(server)) {
+            fault = ask(server, LAST_CHANCE);
+            if (fault.filter(Fault::hangs).isPresent() && isIdle(server)) {
+                idle.add(server.name);
                 return fault;
             }
-            LockSupport.parkNanos(SECOND_TRY.toNanos());
-            return ask(server);
-        }));
+        }
+        idle.remove(server.name);
+        return fault;
+    }
+
+    /** Whether no thread of the server works, or waits for a processor, a disk or DNS. Never true of a kernel server. */
+    private boolean isIdle(Server server) {
+        try {
+            List<ProcessHandle> processes = servers.processes(servers.server(group, server.name));
+            return !server.byKernel
+                    && !processes.isEmpty()
+                    && processes.stream()
+                            .noneMatch(
+                                    each -> ProcFs.hasRunnableThread(each.pid()) || ProcFs.hasBlockedThread(each.pid()))
+                    && Namespace.of(group).call(() -> nameLookup().isEmpty(), Call.within(TIMEOUT));
+        } catch (HostException e) {
+            LoggerFactory.getLogger(ServerProbes.class)
+                    .warn("Cannot inspect the {} server: {}", server.title, e.getMessage());
+            return false;
+        }
+    }
+
+    /** Turns the hang of an idle server into a failure, because more time would not help it. */
+    Fault failedIfIdle(Fault fault) {
+        return fault.hangs() && idle.contains(fault.name())
+                ? Fault.Kind.SERVER.fails(fault.name(), fault.text())
+                : fault;
+    }
+
+    void killIfHung(String name) throws HostException {
+        if (probes.values().stream()
+                .flatMap(probe -> probe.result().stream())
+                .anyMatch(fault -> fault.hangs() && fault.name().equals(name))) {
+            servers.processes(servers.server(group, name)).forEach(ProcessHandle::destroyForcibly);
+        }
     }
 
     /** Ignores probe timeouts for a while, because a server that is waiting for its storage is not at fault. */
@@ -135,14 +194,14 @@ final class ServerProbes {
         return "";
     }
 
-    private Optional<Fault> ask(Server server) {
+    private Optional<Fault> ask(Server server, Duration timeout) {
         String subject = "the " + server.title + " server";
         try {
             return Namespace.of(group)
                     .call(
                             () -> {
                                 try {
-                                    server.request.send(InetAddress.getLoopbackAddress(), (int) TIMEOUT.toMillis());
+                                    server.request.send(InetAddress.getLoopbackAddress(), (int) timeout.toMillis());
                                     return Optional.empty();
                                 } catch (SocketTimeoutException e) {
                                     return Optional.of(Fault.Kind.SERVER.hangs(

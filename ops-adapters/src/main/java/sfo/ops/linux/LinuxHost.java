@@ -228,6 +228,7 @@ public final class LinuxHost implements HostWithDirectories, AutoCloseable {
                 new FileSystemCheck(exec, mirror::disk, settings.run().resolve("fsck"));
         health = new HostHealth(new HostHealth.Parts(
                 exec,
+                servers,
                 network.linkProbes(settings.appliance()),
                 checker,
                 mirror::health,

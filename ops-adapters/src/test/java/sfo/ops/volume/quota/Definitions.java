@@ -9,7 +9,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /** Definitions for the tests of quotas. */
-final class Definitions {
+public final class Definitions {
     static final String QUOTA = "quota=" + (16 << 20);
 
     private Definitions() {}
@@ -22,7 +22,7 @@ final class Definitions {
         return new Share(name, protocol, "tank", path, readOnly, false, List.of(), name.length(), all);
     }
 
-    static GroupDefinition group(String name, Share... shares) {
+    public static GroupDefinition group(String name, Share... shares) {
         Volume tank = new Volume(
                 "tank",
                 1L << 30,
