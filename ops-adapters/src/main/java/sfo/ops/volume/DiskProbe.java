@@ -103,8 +103,13 @@ public final class DiskProbe {
 
     /** Reads the first block, bypassing the page cache. */
     public Optional<Fault> read(Volume volume) throws HostException {
-        read.start(Duration.ZERO, () -> error("read", "0", "4096"));
+        startRead();
         return outcome(volume, read, "reads", READ_WAIT);
+    }
+
+    /** Starts a read in the background. If it hangs, {@link #read} waits that much less. */
+    public void startRead() {
+        read.start(Duration.ZERO, () -> error("read", "0", "4096"));
     }
 
     /** Like {@link #read}, but also flushes, because a hung disk may still answer reads from its own cache. */

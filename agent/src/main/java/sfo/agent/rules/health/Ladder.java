@@ -15,9 +15,12 @@ public final class Ladder {
     public static final int MOST_REPAIRS = 3;
     /** Repairs of one resource count against the limit for this long. */
     public static final Duration REPAIR_WINDOW = Duration.ofMinutes(5);
-    /** A hang is reported after about 8 s. Storage is not given up until it has lasted this much longer. */
+    /** A hang is reported after about 8 s. A storage daemon gets this much longer, because its restart needs a resync. */
     public static final Duration HANG_GRACE = Duration.ofSeconds(17);
-    /** Shorter, because a server's hang counts only while its volumes work, and its restart needs no resync. */
+
+    /** Together with the report's delay, this exceeds the 7 s for which a server's disk retries a bad sector. */
+    public static final Duration DISK_HANG_GRACE = Duration.ofSeconds(1);
+    /** For a server that may only be slow. The probes report one that does nothing at all as failed. */
     public static final Duration SERVER_HANG_GRACE = Duration.ofSeconds(12);
     /**
      * How long to wait before acting on a link fault. A link may flap, and when a switch fails, the members' links do
@@ -62,7 +65,11 @@ public final class Ladder {
 
     private static Duration grace(Fault fault) {
         if (fault.hangs()) {
-            return fault.kind() == Fault.Kind.SERVER ? SERVER_HANG_GRACE : HANG_GRACE;
+            return switch (fault.kind()) {
+                case SERVER -> SERVER_HANG_GRACE;
+                case DISK -> DISK_HANG_GRACE;
+                default -> HANG_GRACE;
+            };
         }
         return fault.kind() == Fault.Kind.LINK ? LINK_GRACE : Duration.ZERO;
     }

@@ -25,7 +25,7 @@ class LadderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"DISK, PT17S", "DAEMON, PT17S", "SERVER, PT12S"})
+    @CsvSource({"DISK, PT1S", "DAEMON, PT17S", "SERVER, PT12S"})
     void waitsBeforeItTakesAHangForAFailure(Kind kind, Duration grace) {
         Fault fault = kind.hangs("x", "");
         assertThat(Ladder.rung(fault, grace.minusMillis(1), 0)).isEqualTo(Rung.WAIT);

@@ -51,6 +51,10 @@ record QemuHealth(
         implements VolumeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(QemuHealth.class);
     private static final Duration ANSWER = Duration.ofSeconds(2);
+
+    /** Enough for a daemon that has recovered. A handover diagnoses the volume several times while clients wait. */
+    private static final Duration ANSWER_AGAIN = Duration.ofMillis(200);
+
     private static final Duration SLOW_FLUSH = Duration.ofSeconds(6);
 
     @Override
@@ -152,6 +156,7 @@ record QemuHealth(
     }
 
     private Optional<Fault> hang(Symptom symptom) throws HostException {
+        probe.startRead();
         Optional<StorageDaemon> silent = silentDaemon(symptom);
         suspect.set(silent);
         if (silent.isPresent() && !core.isBlockedInKernel()) {
@@ -181,19 +186,23 @@ record QemuHealth(
      * killing it would fail the pending request.
      */
     private Optional<StorageDaemon> silentDaemon(Symptom symptom) {
-        if (isSilent(core)) {
+        if (isStillSilent(core)) {
             return Optional.of(core);
         }
         boolean waiting = symptom != Symptom.STUCK && isCoreUnavailable();
-        return Optional.of(fuse).filter(_ -> !waiting && isSilent(fuse));
+        return Optional.of(fuse).filter(_ -> !waiting && isStillSilent(fuse));
+    }
+
+    private boolean isStillSilent(StorageDaemon daemon) {
+        return isSilent(daemon, Optional.of(daemon).equals(suspect.get()) ? ANSWER_AGAIN : ANSWER);
     }
 
     private boolean isCoreUnavailable() {
         return waitsForReplica() || !core.running();
     }
 
-    private static boolean isSilent(StorageDaemon daemon) {
-        return daemon.running() && !daemon.answers(Call.within(ANSWER));
+    private static boolean isSilent(StorageDaemon daemon, Duration wait) {
+        return daemon.running() && !daemon.answers(Call.within(wait));
     }
 
     @Override
@@ -203,7 +212,8 @@ record QemuHealth(
 
     @Override
     public void killHung(Call call) throws HostException {
-        Optional<StorageDaemon> silent = Objects.requireNonNull(suspect.get()).filter(QemuHealth::isSilent);
+        Optional<StorageDaemon> silent =
+                Objects.requireNonNull(suspect.get()).filter(daemon -> isSilent(daemon, ANSWER));
         if (silent.isPresent()) {
             observer.noteLink();
             silent.get().kill(call);

@@ -153,7 +153,7 @@ class EscalationTest {
         b.on(held(Role.SECONDARY));
         Fault hung = Kind.DISK.hangs(drbd.name(), "hung");
         find(a, hung);
-        pass(Ladder.HANG_GRACE.toSeconds());
+        pass(Ladder.DISK_HANG_GRACE.toSeconds());
         find(a, hung);
     }
 
