@@ -69,6 +69,8 @@ final class Assessor {
     /** When each appliance last answered a probe. */
     private final Map<String, PeerResponse> answers = new ConcurrentHashMap<>();
 
+    private final Map<String, Boolean> listening = new ConcurrentHashMap<>();
+
     /** The latest background probe of each appliance. The agent starts these without an operator's request. */
     private final Map<String, Watch> watches = new ConcurrentHashMap<>();
 
@@ -410,13 +412,16 @@ final class Assessor {
      * Probes the hello port. A refused connection also shows that the host is alive, except on loopback, where our own
      * kernel refuses it.
      */
-    private static Probe hello(Settings.Peer peer) {
+    private Probe hello(Settings.Peer peer) {
+        listening.remove(peer.appliance());
         String channel = "hello " + Endpoints.of(peer.host(), peer.helloPort());
         InetAddress host = Cidr.literal("peer", peer.host());
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(host, peer.helloPort()), (int) PROBE_TIMEOUT.toMillis());
+            listening.put(peer.appliance(), true);
             return new Probe(channel, Optional.empty(), true, Heard.ANSWER, "the agent accepts connections");
         } catch (ConnectException refused) {
+            listening.put(peer.appliance(), false);
             boolean kernel = !host.isLoopbackAddress()
                     && String.valueOf(refused.getMessage()).contains("refused");
             return kernel
@@ -427,6 +432,11 @@ final class Assessor {
         } catch (IOException e) {
             return new Probe(channel, Optional.empty(), true, Heard.NOTHING, "cannot connect: " + e.getMessage());
         }
+    }
+
+    /** Whether the last probe of an appliance found its agent's port open; empty if that connection timed out. */
+    Optional<Boolean> agentListens(String appliance) {
+        return Optional.ofNullable(listening.get(appliance));
     }
 
     /** Attributes the hello probe to the NIC that leads to the appliance. */

@@ -225,6 +225,8 @@ final class EffectRunner {
                     log.warn("failed to probe appliance {}: {}", a.appliance(), Failures.why(error));
                 }
                 comesIn.accept(new Input.Probed(a.appliance(), error == null && Verdict.DEAD.isOf(dossier), began));
+                assessor.agentListens(a.appliance())
+                        .ifPresent(listens -> comesIn.accept(new Input.AgentProbed(a.appliance(), listens)));
             }
         });
     }

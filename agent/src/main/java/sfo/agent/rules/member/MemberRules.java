@@ -51,6 +51,7 @@ public final class MemberRules {
             case Input.Connected in -> m.liveness.onConnections(in.connections());
             case Input.HeartbeatMissed in -> m.liveness.probe(in.appliance());
             case Input.Probed in -> m.liveness.onProbed(in, m.replicas.isProofUsable(in.at()));
+            case Input.AgentProbed in -> m.liveness.onAgentProbed(in);
             case Input.ContactOverdue _ -> m.isolation.onOverdue();
             case Input.ContactProbed in -> m.isolation.onProbed(in);
             case Input.IsolationSet in -> m.isolation.onSet(in);

@@ -71,6 +71,9 @@ public sealed interface Input {
     /** Answers {@link MemberEffect.Probe}; {@code at} is when the probe began. */
     record Probed(String appliance, boolean dead, Instant at) implements Input {}
 
+    /** Follows {@link Probed} if the host has accepted or refused a connection to its agent's port. */
+    record AgentProbed(String appliance, boolean listens) implements Input {}
+
     /** Sent when the timer set by {@link MemberEffect.ExpectContact} expires. */
     record ContactOverdue() implements Input {}
 

@@ -53,6 +53,9 @@ public final class AutomaticFailover {
      * leaves time to restart a crashed agent.
      */
     private static final Duration AGENT_GRACE = Duration.ofSeconds(25);
+
+    /** The same for an agent that has not ended. Nothing restarts it, so this only lets a short stall pass. */
+    private static final Duration HUNG_AGENT_GRACE = Duration.ofSeconds(3);
     /** A second automatic failover within this time suspends automatic failover. */
     private static final Duration REPEAT_WINDOW = Duration.ofHours(1);
 
@@ -101,7 +104,8 @@ public final class AutomaticFailover {
         String active = context.claim().appliance();
         if (!context.exists()
                 || !isEnabled(context.definition(), active)
-                || (liveness.state(active) != PeerState.DOWN && !lease.hasExpired(AGENT_GRACE))
+                || (liveness.state(active) != PeerState.DOWN
+                        && !lease.hasExpired(liveness.isHung(active) ? HUNG_AGENT_GRACE : AGENT_GRACE))
                 || !mayStart(active)) {
             return Optional.empty();
         }

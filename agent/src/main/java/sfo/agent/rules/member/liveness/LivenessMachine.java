@@ -210,7 +210,18 @@ public final class LivenessMachine {
         }
     }
 
+    /** An agent that listens again after a refused connection is starting, and not hung. */
+    public void onAgentProbed(Input.AgentProbed probe) {
+        String peer = probe.appliance();
+        memory = memory.withHung(peer, probe.listens() && memory.hung().getOrDefault(peer, true));
+    }
+
     // --- Queries
+
+    /** Whether the peer's agent has kept its port open since its last heartbeat, so that nothing is restarting it. */
+    public boolean isHung(String peer) {
+        return memory.hung().getOrDefault(peer, false);
+    }
 
     public Optional<Instant> provedDownAt(String peer) {
         return Optional.ofNullable(context.journal().deaths().get(peer)).filter(at -> !respondedAfter(peer, at));

@@ -17,6 +17,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
  * @param relayed when each peer was last alive according to another voter
  * @param connections each appliance's client connections when it last served, for a successor to reset
  * @param servedMirrors each peer's mirror states when it last served
+ * @param hung for each peer that was probed since its last heartbeat, whether its agent's process was always there
  */
 public record LivenessMemory(
         Map<String, Beat> heartbeats,
@@ -24,9 +25,10 @@ public record LivenessMemory(
         Map<String, PeerResponse> responses,
         Map<String, PeerResponse> relayed,
         Map<String, List<String>> connections,
-        Map<String, List<MirrorState>> servedMirrors) {
+        Map<String, List<MirrorState>> servedMirrors,
+        Map<String, Boolean> hung) {
     public static final LivenessMemory EMPTY =
-            new LivenessMemory(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
+            new LivenessMemory(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
 
     LivenessMemory withHeartbeat(Beat beat) {
         String from = beat.from();
@@ -36,30 +38,43 @@ public record LivenessMemory(
                 responses,
                 relayed,
                 beat.serving() ? put(connections, from, beat.connections()) : connections,
-                beat.serving() ? put(servedMirrors, from, beat.mirrors()) : servedMirrors);
+                beat.serving() ? put(servedMirrors, from, beat.mirrors()) : servedMirrors,
+                without(hung, from));
     }
 
     LivenessMemory withoutHeartbeat(String of) {
-        Map<String, Beat> rest = new TreeMap<>(heartbeats);
-        rest.remove(of);
-        return new LivenessMemory(
-                Collections.unmodifiableMap(rest), marks, responses, relayed, connections, servedMirrors);
+        return new LivenessMemory(without(heartbeats, of), marks, responses, relayed, connections, servedMirrors, hung);
     }
 
     LivenessMemory withMark(String of, String mark) {
-        return new LivenessMemory(heartbeats, put(marks, of, mark), responses, relayed, connections, servedMirrors);
+        return new LivenessMemory(
+                heartbeats, put(marks, of, mark), responses, relayed, connections, servedMirrors, hung);
     }
 
     LivenessMemory withResponse(String of, PeerResponse response) {
-        return new LivenessMemory(heartbeats, marks, put(responses, of, response), relayed, connections, servedMirrors);
+        return new LivenessMemory(
+                heartbeats, marks, put(responses, of, response), relayed, connections, servedMirrors, hung);
     }
 
     LivenessMemory withRelayed(String of, PeerResponse response) {
-        return new LivenessMemory(heartbeats, marks, responses, put(relayed, of, response), connections, servedMirrors);
+        return new LivenessMemory(
+                heartbeats, marks, responses, put(relayed, of, response), connections, servedMirrors, hung);
     }
 
     LivenessMemory withConnections(String of, List<String> clients) {
-        return new LivenessMemory(heartbeats, marks, responses, relayed, put(connections, of, clients), servedMirrors);
+        return new LivenessMemory(
+                heartbeats, marks, responses, relayed, put(connections, of, clients), servedMirrors, hung);
+    }
+
+    LivenessMemory withHung(String of, boolean isHung) {
+        return new LivenessMemory(
+                heartbeats, marks, responses, relayed, connections, servedMirrors, put(hung, of, isHung));
+    }
+
+    private static <V> Map<String, V> without(Map<String, V> map, String key) {
+        Map<String, V> copy = new TreeMap<>(map);
+        copy.remove(key);
+        return Collections.unmodifiableMap(copy);
     }
 
     private static <V> Map<String, V> put(Map<String, V> map, String key, V value) {

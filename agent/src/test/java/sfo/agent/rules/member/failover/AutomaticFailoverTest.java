@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.rules.member.MemberStatus;
 import sfo.agent.rules.member.OneMember;
 import sfo.agent.rules.member.Voting;
@@ -27,8 +29,8 @@ class AutomaticFailoverTest {
     private static final GroupDefinition MIRRORED =
             Voting.group(Voting.witness(5)).withAutoFailover(Optional.of(AutoFailover.on(NOON)));
 
-    private static OneMember afterPowerCut(GroupDefinition group, ReplicaRecord record) {
-        OneMember b = OneMember.of("b", group, A1)
+    private static OneMember standingBy(GroupDefinition group, ReplicaRecord record) {
+        return OneMember.of("b", group, A1)
                 .stored(n -> new GroupEvent.Leased(n, A1, NOON))
                 .stored(n -> new GroupEvent.ReplicaRecorded(n, record, false, NOON))
                 .on(new Input.Mirrors(group.volumes().stream()
@@ -36,6 +38,10 @@ class AutomaticFailoverTest {
                                 "files", volume.name(), Role.SECONDARY, A1, Sync.LOST, Optional.of(NOON), 0, "", ""))
                         .toList()))
                 .on(Voting.says("a", A1, group.version(), Map.of()));
+    }
+
+    private static OneMember afterPowerCut(GroupDefinition group, ReplicaRecord record) {
+        OneMember b = standingBy(group, record);
         b.at(2_000).on(new Input.Probed("a", true, b.wall()));
         return b.hears(b.standsBy("w"));
     }
@@ -52,6 +58,26 @@ class AutomaticFailoverTest {
 
         assertThat(b.effects(MemberEffect.Assess.class)).hasSize(1);
         assertThat(findings(b)).isEmpty();
+    }
+
+    /** The lease of 5 s counts as expired after 6.25 s. */
+    @ParameterizedTest
+    @CsvSource({
+        "true, true, 9000, 0",
+        "true, true, 9500, 1",
+        "false, true, 31000, 0",
+        "true, false, 31000, 0",
+        "false, true, 31500, 1"
+    })
+    void waitsLongerForAnAgentThatHasEndedThanForOneThatHangs(
+            boolean listened, boolean listens, int millis, int started) {
+        OneMember b = standingBy(MIRRORED, new ReplicaRecord(A1, 1, "b", true));
+        b.at(2_000).on(new Input.AgentProbed("a", listened));
+        b.at(4_000).on(new Input.AgentProbed("a", listens));
+
+        b.at(millis).hears(b.standsBy("w"));
+
+        assertThat(b.effects(MemberEffect.Assess.class)).hasSize(started);
     }
 
     @Test
