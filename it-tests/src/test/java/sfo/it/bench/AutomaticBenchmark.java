@@ -1,15 +1,11 @@
 package sfo.it.bench;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.it.bench.Benchmark.awaitHeartbeats;
 import static sfo.it.bench.Benchmark.startWriter;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Fault;
@@ -17,13 +13,9 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.Unchecked;
-import sfo.ops.exec.Exec;
 
-/** Measures the speed of automatic failover and repair, and checks that heavy load triggers neither. */
+/** Measures the speed of automatic failover and repair. */
 final class AutomaticBenchmark {
-    private static final Pattern REACTION =
-            Pattern.compile("automatic (failover|handover) of group demo|: repair \\d of |restarting failed resources");
-
     /** @param survivor the appliance that serves after the fault on a */
     private record Case(String name, Fault fault, String survivor) {}
 
@@ -117,47 +109,8 @@ final class AutomaticBenchmark {
                 test.fault.inject(cluster, a);
                 cluster.node(test.survivor).sfo.awaitServing();
             });
-            bench.add(test.name + ": outage", "ms", outage, test.name.startsWith("hung") ? 45_000 : 15_000);
+            bench.add(test.name + ": outage", "ms", outage, test.fault == Fault.STORAGE_DAEMON_HUNG ? 45_000 : 12_000);
             client.assertNothingLost();
         }
-    }
-
-    /** Keeps a's processors and disks busy, in a group with the shortest lease. */
-    void underLoad(Duration time) {
-        try (Cluster cluster = withFences().group("--lease 2").serve()) {
-            enableAutomaticFailover(cluster);
-            RunningClient client = startWriter(cluster, "n", "records");
-            cluster.home().spawn("""
-                            for n in $(seq $(($(nproc) * 2))); do timeout %1$d sha256sum /dev/zero & done
-                            for file in %2$s/load %3$s/load; do
-                                timeout %1$d sh -c "while :; do dd if=/dev/urandom of=$file bs=1M count=128 conv=fsync; done" &
-                            done
-                            """.formatted(
-                            time.toSeconds(), Cluster.TANK, cluster.home().data()));
-            long lost = bench.countingFlushes(cluster, "load", () -> lostPings(cluster, time));
-            client.awaitWrite();
-            client.assertNothingLost();
-
-            long reactions = cluster.members().stream()
-                    .flatMap(member -> member.log().lines())
-                    .filter(REACTION.asPredicate())
-                    .count();
-            bench.add(
-                    "failovers, handovers and repairs in " + time.toMinutes() + " minutes of load",
-                    "",
-                    (double) reactions,
-                    0);
-            bench.add("pings lost to an expired lease", "", (double) lost, 0);
-        }
-    }
-
-    /** Counts the unanswered pings. The kernel answers pings under any load, unless the lease has expired. */
-    private static long lostPings(Cluster cluster, Duration time) {
-        long sent = time.toSeconds() * 10;
-        List<String> ping = List.of("ping", "-nq", "-i", "0.1", "-c", String.valueOf(sent), Cluster.ADDRESS);
-        Exec.Output report = cluster.real().client().exec(time.multipliedBy(2), ping, "");
-        Matcher received = Pattern.compile("(\\d+) received").matcher(report.out());
-        assertThat(received.find()).as("ping's summary in %s", report).isTrue();
-        return sent - Long.parseLong(received.group(1));
     }
 }

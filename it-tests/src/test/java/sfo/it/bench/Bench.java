@@ -77,7 +77,8 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--engine",
             paramLabel = "ENGINE",
-            description = "for --applications and --clients: builtin (default), in namespaces, or drbd, on machines")
+            description =
+                    "for --applications, --clients and --load: builtin (default), in namespaces, or drbd, on machines")
     private Optional<Engine> engine = Optional.empty();
 
     @Option(
@@ -175,7 +176,7 @@ public final class Bench implements Callable<Integer> {
             names = "--load",
             paramLabel = "MINUTES",
             description =
-                    "instead, once, in namespaces: counts false automatic failovers and lease expiries under full CPU and disk load")
+                    "instead, once: counts needless failovers, repairs and pauses under heavy load, for this long with each of three leases")
     private int load;
 
     @Option(
@@ -245,8 +246,8 @@ public final class Bench implements Callable<Integer> {
         if (!applications && !events.isEmpty()) {
             return Optional.of("--events: expected together with --applications");
         }
-        if (!applications && !clients && engine.isPresent()) {
-            return Optional.of("--engine: expected together with --applications or --clients");
+        if (!applications && !clients && load == 0 && engine.isPresent()) {
+            return Optional.of("--engine: expected together with --applications, --clients or --load");
         }
         if (btrfs && !clients) {
             return Optional.of("--btrfs: expected together with --clients");
@@ -330,7 +331,7 @@ public final class Bench implements Callable<Integer> {
         } else if (faults) {
             new AutomaticBenchmark(bench).faults();
         } else if (load > 0) {
-            new AutomaticBenchmark(bench).underLoad(Duration.ofMinutes(load));
+            new LoadBenchmark(bench, engine.orElse(Engine.BUILTIN)).measure(Duration.ofMinutes(load));
         } else if (groups.isPresent()) {
             GroupsBenchmark.measure(bench, groups.get());
         } else if (monitoring) {
