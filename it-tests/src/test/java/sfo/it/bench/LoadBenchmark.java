@@ -12,6 +12,7 @@ import sfo.it.cluster.Need;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Status;
+import sfo.it.cluster.Wait;
 import sfo.it.cluster.machine.LeaseModules;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Engine;
@@ -60,10 +61,18 @@ record LoadBenchmark(Benchmark bench, Engine engine) {
         active.sfo.must("group set demo -y --lease " + lease);
         active.sfo.await("every link holds writes", Status::holdsWrites);
         cluster.awaitReady(active);
-        active.spawn((engine == Engine.DRBD ? MEMORY_LOAD.formatted(time.toSeconds()) : "")
-                + LOAD.formatted(time.toSeconds(), Cluster.TANK, active.data()));
+        // The load outlasts the pings, so that its effect can be read afterwards.
+        long seconds = time.toSeconds() + 15;
+        active.spawn((engine == Engine.DRBD ? MEMORY_LOAD.formatted(seconds) : "")
+                + LOAD.formatted(seconds, Cluster.TANK, active.data()));
         String name = "lease of " + lease + " s: ";
         long lost = bench.countingFlushes(cluster, name + "load", () -> lostPings(cluster, time));
+        String[] state = active.sh(
+                        "awk '/^MemAvailable/ { print $2 / 1024 } FILENAME ~ /avg/ { print $1 }' /proc/meminfo /proc/loadavg")
+                .split("\n");
+        bench.add(name + "available memory", "MiB", Double.parseDouble(state[0]), 0);
+        bench.add(name + "load average", "", Double.parseDouble(state[1]), 0);
+        Wait.until("the load has ended", () -> !active.succeeds("pgrep -x timeout"));
         List<String> reactions = cluster.members().stream()
                 .flatMap(member -> member.log().lines())
                 .filter(REACTION.asPredicate())
