@@ -11,6 +11,9 @@ public final class TreeCursor {
     private static final int ITEM_HEADER = 32;
     private static final int RESULT_BYTES = 64 << 10;
 
+    /** About one block's worth. After a seek to a distant key, more would mostly be copied in vain. */
+    private static final int MOST_ITEMS = 128;
+
     /** Sends a request to the file system. Returns false if what it names does not exist. */
     public interface Requests {
         boolean send(long request, ByteBuffer argument) throws HostException;
@@ -49,7 +52,7 @@ public final class TreeCursor {
         }
         if (left == 0) {
             search.putLong(8, wanted.object).putLong(24, wanted.offset).putInt(56, wanted.type);
-            search.putInt(64, Integer.MAX_VALUE);
+            search.putInt(64, MOST_ITEMS);
             left = requests.send(TREE_SEARCH_V2, search) ? search.getInt(64) : 0;
             at = SEARCH_HEADER;
         }
