@@ -34,8 +34,8 @@ record LoadBenchmark(Benchmark bench, Engine engine) {
 
     /** Takes all but 48 MiB of the available memory, so that the kernel keeps evicting cached files. */
     private static final String MEMORY_LOAD = """
-            spare=$(awk '/^MemAvailable/ { print int($2 / 1024) - 48 }' /proc/meminfo)
-            timeout %d perl -e '$held[$_] = "x" x 2**20 for 1 .. shift; sleep' $spare &
+            timeout %d perl -e 'sub spare { open my $f, "/proc/meminfo"; map { /MemAvailable: +([0-9]+)/ } <$f> }
+                push @held, "x" x 2**20 while (spare())[0] > 48 << 10; sleep' &
             """;
 
     /** DRBD runs on machines with memory of their own, so only that engine also gets a memory load. */
