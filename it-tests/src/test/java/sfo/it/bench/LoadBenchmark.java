@@ -17,7 +17,7 @@ import sfo.it.cluster.machine.LeaseModules;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Engine;
 
-/** Overloads the active appliance with ever shorter leases, and counts the needless reactions and pauses. */
+/** Overloads the active appliance of a pair with a tie-breaker, under ever shorter leases, and counts the needless reactions and pauses. */
 record LoadBenchmark(Benchmark bench, Engine engine) {
     private static final List<Integer> LEASES = List.of(5, 3, 2);
 
@@ -32,10 +32,10 @@ record LoadBenchmark(Benchmark bench, Engine engine) {
             done
             """;
 
-    /** Takes all but 48 MiB of the available memory, so that the kernel keeps evicting cached files. */
+    /** Takes all but 64 MiB of the available memory, so that the kernel keeps evicting cached files. */
     private static final String MEMORY_LOAD = """
-            timeout %d perl -e 'sub spare { open my $f, "/proc/meminfo"; map { /MemAvailable: +([0-9]+)/ } <$f> }
-                push @held, "x" x 2**20 while (spare())[0] > 48 << 10; sleep' &
+            mount --mkdir -t tmpfs -o size=100% none /run/load
+            fallocate -l "$(awk '/^MemAvailable/ { print $2 - 65536 }' /proc/meminfo)K" /run/load/taken
             """;
 
     /** DRBD runs on machines with memory of their own, so only that engine also gets a memory load. */
@@ -43,8 +43,14 @@ record LoadBenchmark(Benchmark bench, Engine engine) {
         ClusterSpec spec = engine == Engine.DRBD
                 ? ClusterSpec.needing(Need.REAL_SERVERS).engine(engine).beforeStart(LeaseModules::install)
                 : bench.spec();
-        try (Cluster cluster = spec.volume("--size 300M --fs btrfs").automatic().serve()) {
+        try (Cluster cluster = spec.volume("--size 300M --fs btrfs")
+                .withTiebreaker()
+                .group("--lease 5 --auto-failover on")
+                .serve()) {
             RunningClient client = cluster.startWriter("records");
+            if (engine == Engine.DRBD) {
+                cluster.home().sh(MEMORY_LOAD);
+            }
             for (int lease : LEASES) {
                 if (!isCalm(cluster, lease, time)) {
                     break;
@@ -63,8 +69,7 @@ record LoadBenchmark(Benchmark bench, Engine engine) {
         cluster.awaitReady(active);
         // The load outlasts the pings, so that its effect can be read afterwards.
         long seconds = time.toSeconds() + 15;
-        active.spawn((engine == Engine.DRBD ? MEMORY_LOAD.formatted(seconds) : "")
-                + LOAD.formatted(seconds, Cluster.TANK, active.data()));
+        active.spawn(LOAD.formatted(seconds, Cluster.TANK, active.data()));
         String name = "lease of " + lease + " s: ";
         long lost = bench.countingFlushes(cluster, name + "load", () -> lostPings(cluster, time));
         String[] state = active.sh(
