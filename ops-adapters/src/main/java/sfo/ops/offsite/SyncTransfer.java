@@ -172,14 +172,11 @@ final class SyncTransfer {
             }
         }
         changed.sort(exec, call);
-        try (Listing.Cursor suspected = changed.cursor();
-                Listing.Cursor sent = sent().cursor();
+        try (Listing.Cursor sent = sent().cursor();
                 Writer out = names.writer()) {
-            files.forEach(entry -> {
-                if (!suspected.lines(entry.path()).isEmpty()
-                        && sent.lines(entry.path()).isEmpty()
-                        && !leftOut.contains(entry.path())) {
-                    out.write("/" + Entry.unescape(entry.path()) + "\0");
+            changed.forEachPath(path -> {
+                if (sent.lines(path).isEmpty() && !leftOut.contains(path)) {
+                    out.write("/" + Entry.unescape(path) + "\0");
                 }
             });
         }

@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import com.sun.jna.Native;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.Charset;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -196,6 +197,20 @@ public final class Held implements AutoCloseable {
         }
         bytes.write(0);
         return bytes.toByteArray();
+    }
+
+    /** The reverse of {@link #terminated}. The leading slash and the zero are optional. */
+    public static Path fromBytes(byte[] bytes) {
+        String text = new String(bytes, FILE_NAMES);
+        if (text.indexOf('\uFFFD') < 0) {
+            return Path.of("/", text.replace("\0", ""));
+        }
+        String escaped = HexFormat.of()
+                .withPrefix("%")
+                .formatHex(bytes)
+                .replace("%00", "")
+                .replace("%2f", "/");
+        return Path.of(URI.create("file://" + (escaped.startsWith("/") ? "" : "/") + escaped));
     }
 
     /**

@@ -6,6 +6,7 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -28,13 +29,14 @@ public record Entry(String path, Metadata metadata, long size, String link, Stri
 
     private static final Pattern ESCAPED = Pattern.compile("%([0-9a-f]{2})");
     private static final Pattern LINK = Pattern.compile("[\\d-]{0,40}");
-    private static final Pattern LEAVES_TREE = Pattern.compile("^/|//|/$|%00|%2[ef]|(^|/)\\.\\.?(/|$)");
+    /** What a path between two slashes must not contain. A regular expression would take a quarter of a sync's scan. */
+    private static final List<String> LEAVING_THE_TREE = List.of("//", "/./", "/../", "%00", "%2e", "%2f");
 
     /** @throws IllegalArgumentException if the line is damaged */
     public static Entry parse(String line) {
         String[] fields = line.split("\t", -1);
         if (fields.length != 13
-                || LEAVES_TREE.matcher(fields[0]).find()
+                || leavesTree(fields[0])
                 || !LINK.matcher(fields[10]).matches()) {
             throw new IllegalArgumentException("invalid entry " + line);
         }
@@ -61,6 +63,10 @@ public record Entry(String path, Metadata metadata, long size, String link, Stri
         } catch (DateTimeException | ArithmeticException e) {
             throw new IllegalArgumentException("invalid time in " + line, e);
         }
+    }
+
+    private static boolean leavesTree(String path) {
+        return !path.isEmpty() && LEAVING_THE_TREE.stream().anyMatch(("/" + path + "/")::contains);
     }
 
     public String line() {

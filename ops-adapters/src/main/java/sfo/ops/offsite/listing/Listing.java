@@ -62,6 +62,18 @@ public record Listing(Path file) {
         forEachLine(line -> visitor.visit(parse(line)));
     }
 
+    /** Visits each path of a sorted file once. */
+    public void forEachPath(Visitor<String> visitor) throws IOException, HostException {
+        String[] last = {"\t"};
+        forEachLine(line -> {
+            String path = line.substring(0, line.indexOf('\t'));
+            if (!path.equals(last[0])) {
+                visitor.visit(path);
+            }
+            last[0] = path;
+        });
+    }
+
     /** Visits the lines that match as a whole. */
     public void forEachMatch(Pattern pattern, Visitor<Matcher> visitor) throws IOException, HostException {
         forEachLine(line -> {

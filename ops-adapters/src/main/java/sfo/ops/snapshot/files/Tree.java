@@ -1,7 +1,6 @@
 package sfo.ops.snapshot.files;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CoderResult;
@@ -65,12 +64,7 @@ public record Tree(Path root) {
 
     /** The reverse of {@link #terminated}. The leading slash and the zero are optional. */
     public static Path path(byte[] bytes) {
-        String escaped = HexFormat.of()
-                .withPrefix("%")
-                .formatHex(bytes)
-                .replace("%00", "")
-                .replace("%2f", "/");
-        return Path.of(URI.create("file://" + (escaped.startsWith("/") ? "" : "/") + escaped));
+        return Held.fromBytes(bytes);
     }
 
     /** The path as text that {@link #named} accepts. A byte that is not valid UTF-8 is written as {@code \xE9}. */
