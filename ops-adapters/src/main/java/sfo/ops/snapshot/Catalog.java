@@ -170,13 +170,28 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
         }
     }
 
-    SnapshotView view(String id, String self, Call call) throws IOException, HostException {
+    List<SnapshotView> views(List<String> ids, String self, Call call) throws IOException, HostException {
+        List<SnapshotView> views = new ArrayList<>();
+        // Each of these reads the mount table, so they are not repeated for every snapshot.
+        boolean images = hasImages();
+        Optional<Path> root = isServed() ? Optional.of(root()) : Optional.empty();
+        for (String id : ids) {
+            views.add(view(id, self, images, root, call));
+        }
+        return views;
+    }
+
+    /** @param root empty if the volume is not served */
+    private SnapshotView view(String id, String self, boolean images, Optional<Path> root, Call call)
+            throws IOException, HostException {
         Optional<SnapshotName> name = SnapshotName.parse(id);
         Optional<String> service = name.filter(parts -> parts.kind().isEmpty()).map(SnapshotName::label);
         String origin = service.isEmpty()
                 ? name.map(SnapshotName::kind).orElse(SnapshotView.OTHER)
-                : isSync(service.get()) ? SnapshotView.SYNC : SnapshotView.SCHEDULED;
-
+                : !images && root.isPresent() && isSync(root.get(), service.get())
+                        ? SnapshotView.SYNC
+                        : SnapshotView.SCHEDULED;
+        Optional<Path> point = root.map(top -> SnapshotMounts.point(top, SnapshotName.shown(id)));
         return new SnapshotView(
                 group,
                 volume,
@@ -184,8 +199,8 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
                 takenAt(id, call),
                 origin,
                 service,
-                hasImages() && !isSavedFiles(id) ? Optional.of(self) : Optional.empty(),
-                isMounted(id) ? Optional.of(point(id).toString()) : Optional.empty(),
+                images && !isSavedFiles(id) ? Optional.of(self) : Optional.empty(),
+                point.isPresent() && access.isMounted(point.get()) ? point.map(Path::toString) : Optional.empty(),
                 id,
                 Optional.empty(),
                 Optional.empty());
@@ -203,11 +218,8 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
                         : access.takenAt(store(), root(), id, call);
     }
 
-    private boolean isSync(String service) throws IOException, HostException {
-        if (hasImages()) {
-            return false;
-        }
-        Path kind = root().resolve(SnapServices.kindFile(service));
+    private static boolean isSync(Path root, String service) throws IOException {
+        Path kind = root.resolve(SnapServices.kindFile(service));
         return Files.exists(kind) && Files.readString(kind).equals(AutoService.Kind.SYNC.name());
     }
 

@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -297,17 +296,15 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     @Override
     public List<SnapshotView> list(String group, Volume volume, Call call) throws HostException {
         Catalog catalog = catalog(group, volume.name());
-        List<SnapshotView> views = new ArrayList<>();
-        Io.TYPED.run("cannot list the snapshots of volume " + volume.name(), () -> {
-            for (String id : catalog.ids(call)) {
-                // Hide the snapshots that replication takes, because operators must not use them.
-                if (volume.dataset().isEmpty() || !id.startsWith(SnapshotName.RESERVED)) {
-                    views.add(catalog.view(id, self, call));
-                }
-            }
+        return Io.TYPED.get("cannot list the snapshots of volume " + volume.name(), () -> {
+            // Hide the snapshots that replication takes, because operators must not use them.
+            List<String> ids = catalog.ids(call).stream()
+                    .filter(id -> volume.dataset().isEmpty() || !id.startsWith(SnapshotName.RESERVED))
+                    .toList();
+            return catalog.views(ids, self, call).stream()
+                    .sorted(Comparator.comparing(SnapshotView::takenAt))
+                    .toList();
         });
-        views.sort(Comparator.comparing(SnapshotView::takenAt));
-        return views;
     }
 
     @Override
