@@ -24,14 +24,6 @@ record LoadBenchmark(Benchmark bench, Engine engine) {
     private static final Pattern REACTION =
             Pattern.compile("automatic (failover|handover) of group demo|: repair \\d of |restarting failed resources");
 
-    /** Runs two busy programs for each processor, and a writer on each disk. */
-    private static final String LOAD = """
-            for n in $(seq $(($(nproc) * 2))); do timeout %1$d sha256sum /dev/zero & done
-            for file in %2$s/load %3$s/load; do
-                timeout %1$d sh -c "while :; do dd if=/dev/urandom of=$file bs=1M count=64 conv=fsync; done" &
-            done
-            """;
-
     /** Takes all but 64 MiB of the available memory, so that the kernel keeps evicting cached files. */
     private static final String MEMORY_LOAD = """
             mount --mkdir -t tmpfs -o size=100% none /run/load
@@ -68,8 +60,7 @@ record LoadBenchmark(Benchmark bench, Engine engine) {
         active.sfo.await("every link holds writes", Status::holdsWrites);
         cluster.awaitReady(active);
         // The load outlasts the pings, so that its effect can be read afterwards.
-        long seconds = time.toSeconds() + 15;
-        active.spawn(LOAD.formatted(seconds, Cluster.TANK, active.data()));
+        startLoad(active, time.toSeconds() + 15);
         String name = "lease of " + lease + " s: ";
         long lost = bench.countingFlushes(cluster, name + "load", () -> lostPings(cluster, time));
         String[] state = active.sh(
@@ -86,6 +77,16 @@ record LoadBenchmark(Benchmark bench, Engine engine) {
         bench.add(name + "failovers, handovers and repairs", "", reactions.size(), 0);
         bench.add(name + "pings lost, of " + pings(time), "", (double) lost, 0);
         return reactions.isEmpty();
+    }
+
+    /** Runs two busy programs for each processor, and a writer on each disk. */
+    private static void startLoad(Node active, long seconds) {
+        active.spawn("""
+                for n in $(seq $(($(nproc) * 2))); do timeout %1$d sha256sum /dev/zero & done
+                for file in %2$s/load %3$s/load; do
+                    timeout %1$d sh -c "while :; do dd if=/dev/urandom of=$file bs=1M count=64 conv=fsync; done" &
+                done
+                """.formatted(seconds, Cluster.TANK, active.data()));
     }
 
     private static long pings(Duration time) {
