@@ -210,17 +210,16 @@ public final class LivenessMachine {
         }
     }
 
-    /** An agent that listens again after a refused connection is starting, and not hung. */
     public void onAgentProbed(Input.AgentProbed probe) {
         String peer = probe.appliance();
-        memory = memory.withHung(peer, probe.listens() && memory.hung().getOrDefault(peer, true));
+        memory = memory.withPort(
+                peer, memory.port(peer).probed(probe.listens(), context.now().nanos()));
     }
 
     // --- Queries
 
-    /** Whether the peer's agent has kept its port open since its last heartbeat, so that nothing is restarting it. */
     public boolean isHung(String peer) {
-        return memory.hung().getOrDefault(peer, false);
+        return memory.port(peer).showsHang(context.now().nanos());
     }
 
     public Optional<Instant> provedDownAt(String peer) {

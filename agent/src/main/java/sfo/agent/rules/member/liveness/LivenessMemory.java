@@ -17,7 +17,6 @@ import sfo.protocol.peer.GroupMessage.Beat;
  * @param relayed when each peer was last alive according to another voter
  * @param connections each appliance's client connections when it last served, for a successor to reset
  * @param servedMirrors each peer's mirror states when it last served
- * @param hung for each peer that was probed since its last heartbeat, whether its agent's process was always there
  */
 public record LivenessMemory(
         Map<String, Beat> heartbeats,
@@ -26,7 +25,7 @@ public record LivenessMemory(
         Map<String, PeerResponse> relayed,
         Map<String, List<String>> connections,
         Map<String, List<MirrorState>> servedMirrors,
-        Map<String, Boolean> hung) {
+        Map<String, AgentPort> ports) {
     public static final LivenessMemory EMPTY =
             new LivenessMemory(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
 
@@ -39,36 +38,41 @@ public record LivenessMemory(
                 relayed,
                 beat.serving() ? put(connections, from, beat.connections()) : connections,
                 beat.serving() ? put(servedMirrors, from, beat.mirrors()) : servedMirrors,
-                without(hung, from));
+                put(ports, from, port(from).afterHeartbeat()));
     }
 
     LivenessMemory withoutHeartbeat(String of) {
-        return new LivenessMemory(without(heartbeats, of), marks, responses, relayed, connections, servedMirrors, hung);
+        return new LivenessMemory(
+                without(heartbeats, of), marks, responses, relayed, connections, servedMirrors, ports);
     }
 
     LivenessMemory withMark(String of, String mark) {
         return new LivenessMemory(
-                heartbeats, put(marks, of, mark), responses, relayed, connections, servedMirrors, hung);
+                heartbeats, put(marks, of, mark), responses, relayed, connections, servedMirrors, ports);
     }
 
     LivenessMemory withResponse(String of, PeerResponse response) {
         return new LivenessMemory(
-                heartbeats, marks, put(responses, of, response), relayed, connections, servedMirrors, hung);
+                heartbeats, marks, put(responses, of, response), relayed, connections, servedMirrors, ports);
     }
 
     LivenessMemory withRelayed(String of, PeerResponse response) {
         return new LivenessMemory(
-                heartbeats, marks, responses, put(relayed, of, response), connections, servedMirrors, hung);
+                heartbeats, marks, responses, put(relayed, of, response), connections, servedMirrors, ports);
     }
 
     LivenessMemory withConnections(String of, List<String> clients) {
         return new LivenessMemory(
-                heartbeats, marks, responses, relayed, put(connections, of, clients), servedMirrors, hung);
+                heartbeats, marks, responses, relayed, put(connections, of, clients), servedMirrors, ports);
     }
 
-    LivenessMemory withHung(String of, boolean isHung) {
+    AgentPort port(String of) {
+        return ports.getOrDefault(of, AgentPort.UNKNOWN);
+    }
+
+    LivenessMemory withPort(String of, AgentPort port) {
         return new LivenessMemory(
-                heartbeats, marks, responses, relayed, connections, servedMirrors, put(hung, of, isHung));
+                heartbeats, marks, responses, relayed, connections, servedMirrors, put(ports, of, port));
     }
 
     private static <V> Map<String, V> without(Map<String, V> map, String key) {

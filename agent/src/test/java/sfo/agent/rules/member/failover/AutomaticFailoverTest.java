@@ -80,6 +80,19 @@ class AutomaticFailoverTest {
         assertThat(b.effects(MemberEffect.Assess.class)).hasSize(started);
     }
 
+    @ParameterizedTest
+    @CsvSource({"15000, 0", "65000, 1"})
+    void aNewAgentThatStallsAfterAHeartbeatStillCountsAsStarting(int lastHeartbeat, int started) {
+        OneMember b = standingBy(MIRRORED, new ReplicaRecord(A1, 1, "b", true));
+        b.at(2_000).on(new Input.AgentProbed("a", false));
+        b.at(lastHeartbeat).on(Voting.says("a", A1, MIRRORED.version(), Map.of()));
+        b.at(lastHeartbeat + 2_000).on(new Input.AgentProbed("a", true));
+
+        b.at(lastHeartbeat + 9_500).hears(b.standsBy("w"));
+
+        assertThat(b.effects(MemberEffect.Assess.class)).hasSize(started);
+    }
+
     @Test
     void doesNotStartWithoutTheReplicaVoteAndSaysSo() {
         OneMember b = afterPowerCut(MIRRORED, ReplicaRecord.NONE);
