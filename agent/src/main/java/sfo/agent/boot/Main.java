@@ -14,6 +14,7 @@ import picocli.CommandLine.Parameters;
 import sfo.agent.membership.PeerRegistry;
 import sfo.agent.runtime.Part;
 import sfo.agent.startup.NativeLibraries;
+import sfo.agent.startup.ResidentMemory;
 import sfo.agent.startup.StartRefused;
 import sfo.agent.tls.Keys;
 import sfo.config.load.Settings;
@@ -132,6 +133,9 @@ public final class Main implements Runnable {
     private static void run(Settings settings, Function<Settings, List<Part>> parts) {
         long start = System.nanoTime();
         NativeLibraries.load(settings);
+        if (settings.adapters().embedded().isEmpty() && !settings.witness()) {
+            ResidentMemory.lock();
+        }
         PeerRegistry registry = new PeerRegistry(settings);
         Agent agent = Agent.start(registry, parts.apply(registry.settings()));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> end(agent), "end"));

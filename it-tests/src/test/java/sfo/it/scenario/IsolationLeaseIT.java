@@ -3,6 +3,9 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.testing.Invariants.holdsFor;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,6 +83,12 @@ class IsolationLeaseIT extends Scenario {
         a.start();
         reconnect(cluster);
         cluster.failBack(b);
+    }
+
+    @Test
+    void memoryPressureCannotPageTheAgentOut() throws IOException {
+        assertThat(Files.readString(Path.of("/proc/" + a.local().pid() + "/smaps_rollup")))
+                .containsPattern("Locked: +[1-9]\\d{4,} kB");
     }
 
     @Test

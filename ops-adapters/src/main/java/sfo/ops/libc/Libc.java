@@ -105,6 +105,8 @@ public final class Libc {
 
     public static native int mlock(Pointer address, NativeLong bytes) throws LastErrorException;
 
+    public static native int mlockall(int flags) throws LastErrorException;
+
     public static native int fcntl(int fd, int command, ByteBuffer lock) throws LastErrorException;
 
     public static native int statx(int fd, String path, int flags, int mask, byte[] result) throws LastErrorException;
