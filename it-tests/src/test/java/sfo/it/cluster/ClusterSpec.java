@@ -54,7 +54,7 @@ public final class ClusterSpec {
         groupOptions += " " + options;
         return this;
     }
-    /** A witness, a lease and automatic failover, as in the manual's production setup. */
+    /** A witness, a lease of 5 s and automatic failover. */
     public ClusterSpec automatic() {
         return nodes("a", "b", Cluster.WITNESS).group("--lease 5 --auto-failover on");
     }

@@ -161,7 +161,7 @@ public final class GroupCommands extends CommandGroup {
                 "  sfo group set g1 --slot fo1 --no-gateway",
                 "  sfo group set g1 --lease 10 --witness w",
                 "  sfo group set g1 --lease off --no-witness w",
-                "  sfo group set g1 --tiebreaker smb://nas/sfo --lease 5 --auto-failover on",
+                "  sfo group set g1 --tiebreaker smb://nas/sfo --lease 3 --auto-failover on",
                 "  sfo group set g1 --replica c",
                 "  sfo group set g1 --auto-failover on",
                 "  sfo group set g1 --drill @weekly",

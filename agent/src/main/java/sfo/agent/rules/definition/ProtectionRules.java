@@ -112,7 +112,7 @@ public final class ProtectionRules {
                     + group.witnesses().get(0));
         }
         if (group.lease().isEmpty()) {
-            return Optional.of("a lease; use --lease 5, or --tiebreaker off");
+            return Optional.of("a lease; use --lease 3, or --tiebreaker off");
         }
         return group.sharedVolume().map(volume -> "no shared disk; for volume " + volume.name() + ", use a witness");
     }

@@ -36,7 +36,7 @@ public final class FenceRules {
                         self + " cannot fail over from " + member + " automatically: the group has no lease, and "
                                 + self + " has no fence device for " + member,
                         "add the device to the settings of " + self + ", or run: sfo group set " + group.name()
-                                + " --lease 4"))
+                                + " --lease 3"))
                 .toList();
     }
 
