@@ -120,11 +120,12 @@ class RecommendedSetupIT extends Scenario {
             lan().isolate(b);
             writeOn(a, lan()::heal);
         });
-        survive("a site power cut", FAILOVER, a, pings, () -> {
+        survive("a move to b", HANDOVER, b, pings, () -> a.sfo.whenReady("move g1 --to b"));
+        survive("a site power cut", FAILOVER, b, pings, () -> {
             nas.cutPower();
             cluster.members().forEach(Node::cutPower);
             InstalledCluster.bootAll(cluster);
-            a.sfo.awaitServing();
+            b.sfo.awaitServing();
             nas.repair();
         });
         writers.assertNothingLost();
