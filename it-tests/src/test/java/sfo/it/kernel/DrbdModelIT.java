@@ -1,5 +1,7 @@
 package sfo.it.kernel;
 
+import java.util.Set;
+import java.util.HashSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -158,7 +160,18 @@ class DrbdModelIT extends Scenario {
                             now -> now.equals(expected) || System.nanoTime() - deadline > 0))
                     .as("%s after %s", member, step)
                     .isEqualTo(expected);
+            Wait.until("/proc/drbd agrees with drbdsetup after " + step, () -> readings(member), both -> both.size() == 1);
         }
+    }
+
+    /** The different statuses that the two sources report. */
+    private static Set<DrbdStatus> readings(Node member) {
+        DrbdStatus asked = DrbdEvents.parse(member.output("drbdsetup", "events2", "--now", "--statistics", "r0"))
+                .orElseThrow();
+        long sectors = Long.parseLong(member.sh("cat /sys/block/drbd0/size").strip());
+        Set<DrbdStatus> both = new HashSet<>(Set.of(asked));
+        DrbdEvents.parseSteady(member.sh("cat /proc/drbd"), 0, sectors).ifPresent(both::add);
+        return both;
     }
 
     private static String summaryOf(Node member) {

@@ -1,5 +1,6 @@
 package sfo.ops.server;
 
+import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -25,6 +26,7 @@ final class OwnName {
     private static final Path HOSTS = Path.of("/etc/hosts");
     private static final Path SWITCH = Path.of("/etc/nsswitch.conf");
     private static final Pattern SOURCES = Pattern.compile("(?m)^[ \\t]*hosts:([^#\\n]*)");
+    private static final Pattern LOCAL_ROUTE = Pattern.compile("-- (?!127\\.0\\.0\\.1\\b)[\\d.]+\\s+/32 host LOCAL");
 
     private OwnName() {}
 
@@ -50,11 +52,14 @@ final class OwnName {
         return Io.TYPED.get("cannot resolve " + file, () -> file.toRealPath().startsWith("/run"));
     }
 
-    private static boolean hasIpv4() throws SocketException {
-        return NetworkInterface.networkInterfaces()
-                .flatMap(NetworkInterface::inetAddresses)
-                .anyMatch(address -> address instanceof Inet4Address
-                        && !address.getHostAddress().equals("127.0.0.1"));
+    /**
+     * Looks for a local route, which an address has even while its interface is down. The JDK's NetworkInterface would ask
+     * this namespace for each device of the host, and the kernel would run modprobe twice for each.
+     */
+    private static boolean hasIpv4() throws IOException {
+        return LOCAL_ROUTE
+                .matcher(Files.readString(Path.of("/proc/thread-self/net/fib_trie")))
+                .find();
     }
 
     /** @param ipv4 whether the server has an IPv4 address. The resolver ignores entries of a family that it lacks */

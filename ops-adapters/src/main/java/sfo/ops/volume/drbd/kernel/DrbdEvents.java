@@ -15,13 +15,15 @@ import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
 
 /**
- * Parses what the kernel reports: its log, and {@code drbdsetup events2 --now --statistics}, whose output is the same in
+ * Parses what the kernel reports: its log, {@code /proc/drbd}, and {@code drbdsetup events2 --now --statistics}, whose output is the same in
  * DRBD 8.4 and 9. {@code status --json} exists only in 9.
  */
 public final class DrbdEvents {
     private static final Pattern NODE = Pattern.compile(" peer-node-id:(\\d+)");
     private static final Pattern SPLIT_BRAIN = Pattern.compile("Split-Brain detected but unresolved");
     private static final Pattern NEW_ATTEMPT = Pattern.compile("StandAlone -> Unconnected|-> Attaching");
+    private static final Pattern STEADY = Pattern.compile("(?m)^ *(?<minor>\\d+): cs:(?<connection>Connected|WFConnection|StandAlone)"
+            + " ro:(?<role>\\w+)/(?<peerRole>\\w+) ds:UpToDate/(?<peerDisk>UpToDate|Outdated|DUnknown) . r.*\\n.* oos:(?<kibibytes>\\d+)$");
 
     private DrbdEvents() {}
 
@@ -73,6 +75,30 @@ public final class DrbdEvents {
                 said.getOrDefault("resource suspended", "").contains("fencing"),
                 said.getOrDefault("resource suspended", "").contains("no-data"),
                 said.getOrDefault("device minor", "")));
+    }
+
+    /**
+     * Parses the status from DRBD 8.4's {@code /proc/drbd}, which takes no process. Empty unless the disk is up to date, I/O
+     * is not suspended, and no resync or change of the connection is under way: the file says too little about those states.
+     */
+    public static Optional<DrbdStatus> parseSteady(String driver, int minor, long sectors) {
+        return STEADY.matcher(driver)
+                .results()
+                .filter(line -> Integer.parseInt(line.group("minor")) == minor)
+                .findFirst()
+                .map(line -> new DrbdStatus(
+                        line.group("role").equals("Primary"),
+                        named(line.group("connection"), Connection.Connecting),
+                        line.group("peerRole").equals("Primary"),
+                        Disk.UpToDate,
+                        named(line.group("peerDisk"), Disk.DUnknown),
+                        line.group("connection").equals("Connected") ? Replication.Established : Replication.Off,
+                        1024 * Long.parseLong(line.group("kibibytes")),
+                        sectors / 2 * 1024,
+                        true,
+                        false,
+                        false,
+                        line.group("minor")));
     }
 
     private static <E extends Enum<E>> E named(String name, E otherwise) {

@@ -1,5 +1,6 @@
 package sfo.ops.volume.drbd.kernel;
 
+import sfo.ops.exec.ProcFs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -110,15 +111,10 @@ public final class Drbdadm {
     /** Empty if the resource is down. Throws if that is not known. */
     public Optional<DrbdStatus> status(Volume volume, Call call) throws HostException {
         calls.incrementAndGet();
-        Exec.Output said = exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
-        boolean noModule = Files.notExists(driver);
-        if (!said.ok() && !noModule && !said.err().contains("No such resource")) {
-            throw new HostException("cannot read the status of DRBD resource " + resource(volume)
-                    + ": drbdsetup exited with status " + said.exit() + ": "
-                    + said.err().strip());
-        }
-        Optional<DrbdStatus> now =
-                said.ok() ? DrbdEvents.parse(said.out(), volume.backing().keySet()) : Optional.empty();
+        Optional<DrbdStatus> steady = volume.managedDrbd()
+                .filter(managed -> was(last -> last.minor().equals(Integer.toString(managed.minor()))))
+                .flatMap(managed -> steadyStatus(managed.minor()));
+        Optional<DrbdStatus> now = steady.isPresent() ? steady : askedStatus(volume, call);
         if (now.filter(DrbdStatus::isDetached).isEmpty()) {
             attachedAt = System.nanoTime();
         }
@@ -127,6 +123,23 @@ public final class Drbdadm {
         }
         reported = now;
         return now;
+    }
+
+    /** The file names only minors, so use this only after drbdsetup has shown that the resource is up. */
+    private Optional<DrbdStatus> steadyStatus(int minor) {
+        return ProcFs.attribute(Path.of("/sys/block/drbd" + minor + "/size"))
+                .flatMap(sectors -> DrbdEvents.parseSteady(ProcFs.read(driver), minor, Long.parseLong(sectors)));
+    }
+
+    private Optional<DrbdStatus> askedStatus(Volume volume, Call call) throws HostException {
+        Exec.Output said = exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
+        boolean noModule = Files.notExists(driver);
+        if (!said.ok() && !noModule && !said.err().contains("No such resource")) {
+            throw new HostException("cannot read the status of DRBD resource " + resource(volume)
+                    + ": drbdsetup exited with status " + said.exit() + ": "
+                    + said.err().strip());
+        }
+        return said.ok() ? DrbdEvents.parse(said.out(), volume.backing().keySet()) : Optional.empty();
     }
 
     /** Whether the resource is up, and its current status passes the test. */
