@@ -49,6 +49,7 @@ public final class StepRunner implements AutoCloseable {
     private static final int WAITING_THREADS = 16;
 
     private static final Duration IDLE = Duration.ofSeconds(5);
+    private static final Duration PREPARATION = Duration.ofSeconds(10);
 
     private final Host host;
     private final Map<Class<?>, Adapter<?>> adapters = new LinkedHashMap<>();
@@ -148,6 +149,23 @@ public final class StepRunner implements AutoCloseable {
                 log.debug("cannot warm up {}: {}", resource.title(), e.getMessage());
             }
             return resource;
+        });
+    }
+
+    /** See {@link Adapter#prepare}. */
+    CompletionStage<Boolean> prepare(Resource resource) {
+        return exclusively(resource, () -> {
+            if (!shutdown.hasBegun()) {
+                adapter(resource).prepare(resource, Call.within(PREPARATION));
+            }
+            return true;
+        });
+    }
+
+    CompletionStage<Boolean> discard(Resource resource) {
+        return exclusively(resource, () -> {
+            adapter(resource).discard(resource, Call.within(PREPARATION));
+            return true;
         });
     }
 
@@ -362,7 +380,9 @@ public final class StepRunner implements AutoCloseable {
 
     /** Queues the work behind earlier calls for the same resource, without blocking a thread. */
     private <T> CompletionStage<T> exclusively(Resource resource, Callable<T> work) {
-        String key = resource.getClass().getSimpleName() + " " + resource.group() + " " + resource.title();
+        // A group has one server of each kind, whose title changes with its shares.
+        String which = resource.isServer() ? "" : resource.title();
+        String key = resource.getClass().getSimpleName() + " " + resource.group() + " " + which;
         CompletableFuture<T> mine = new CompletableFuture<>();
         CompletableFuture<?> before = lastAsked.put(key, mine);
         if (before == null) {

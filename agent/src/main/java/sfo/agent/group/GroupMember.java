@@ -1,5 +1,7 @@
 package sfo.agent.group;
 
+import sfo.agent.rules.member.serving.StandbyRules;
+import sfo.agent.failover.WarmStandby;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -88,6 +90,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     private record SagaTold(Told news) implements Command {}
 
+    private record KeepWarm() implements Command {}
+
     private final GroupEnvironment around;
     private final ActorContext<Command> context;
     private final ActorRef<Mirrors.Command> mirrorKeeper;
@@ -97,6 +101,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     private final SagaChildren sagas;
     private final PendingRequests operators = new PendingRequests();
     private final EffectRunner effects;
+    private final WarmStandby standby;
     private volatile Memory memory;
     private PrepareStop stop = new PrepareStop(Stopping.NOTHING, new CompletableFuture<>());
     /** The answers to give if the journal fails to store the current decision. */
@@ -154,6 +159,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 () -> memory,
                 comesIn,
                 (input, delay) -> timers.startSingleTimer(input, new In(input), delay));
+        this.standby = new WarmStandby(around.runner(), group);
+        timers.startTimerWithFixedDelay(new KeepWarm(), WarmStandby.INTERVAL);
     }
 
     @Override
@@ -174,6 +181,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                     answerLostDecision();
                     carryOut(state, decide(state, new Input.Stopped()));
                     effects.onStopped();
+                    standby.follow(List.of());
                 })
                 .build();
     }
@@ -196,6 +204,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
             case MirrorWanted c ->
                 on(state, new Input.MirrorRequest(operators.asks(c.reply()), c.volume(), c.wanted()));
             case SagaTold c -> sagaTold(state, c.news());
+            case KeepWarm _ -> Effect().none().thenRun(s -> StandbyRules.toPrepare(me, s).ifPresent(standby::follow));
             case ShowSaga c ->
                 show(c.saga(), saga -> c.reply().complete(saga.history().rows(saga)));
             case ShowCheckpoint c -> show(c.saga(), saga -> c.reply().complete(SagaViews.checkpoint(saga)));

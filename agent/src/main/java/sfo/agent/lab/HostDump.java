@@ -1,5 +1,6 @@
 package sfo.agent.lab;
 
+import sfo.ops.network.prepared.PreparedNamespace;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -92,23 +93,29 @@ public final class HostDump {
      * A process and its age. Huge ages are ignored, because ps 4.0.2 reports 4123168608 seconds for a process that
      * started less than 10 ms ago.
      */
-    private record Running(int parent, long seconds, String name) {
+    private record Running(int parent, long seconds, String network, String name) {
         boolean lasts() {
             return seconds >= 5 && seconds <= Integer.MAX_VALUE;
         }
     }
 
-    /** The names of long-running processes. The agent's short-lived commands are left out. */
+    /** The names of long-running processes. The agent's short-lived commands are left out, and so is what a standby
+     * prepares, which comes and goes by itself. */
     private static Collection<String> processes(Sandbox host) throws IOException {
         Map<Integer, Running> all = new HashMap<>();
-        for (String line : host.need(List.of("ps", "-e", "-o", "pid=,ppid=,etimes=,comm="), "")
+        for (String line : host.need(List.of("ps", "-e", "-o", "pid=,ppid=,etimes=,netns=,comm="), "")
                 .lines()
                 .toList()) {
-            String[] words = line.strip().split("\\s+", 4);
+            String[] words = line.strip().split("\\s+", 5);
             all.put(
                     Integer.valueOf(words[0]),
-                    new Running(Integer.parseInt(words[1]), Long.parseLong(words[2]), words[3]));
+                    new Running(Integer.parseInt(words[1]), Long.parseLong(words[2]), words[3], words[4]));
         }
+        List<String> prepared = all.values().stream()
+                .filter(process -> process.name().equals(PreparedNamespace.HOLDER))
+                .map(Running::network)
+                .toList();
+        all.values().removeIf(process -> prepared.contains(process.network()));
         return all.entrySet().stream()
                 .filter(p -> isBelowInit(p.getKey(), all) || p.getValue().lasts())
                 .map(p -> p.getValue().name())

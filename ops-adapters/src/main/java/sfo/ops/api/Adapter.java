@@ -31,6 +31,16 @@ public interface Adapter<R extends Resource> {
      */
     default void warmUp(R resource) throws HostException {}
 
+    /**
+     * Does the part of {@link #apply} that needs neither the claim nor a volume, or brings that part up to date. Called
+     * repeatedly on a standby. The result must answer nobody, must not show in {@link #inspect}, and must end with the agent.
+     * {@link #apply} uses it only if it is still right. Does nothing by default.
+     */
+    default void prepare(R resource, Call call) throws HostException {}
+
+    /** Removes what {@link #prepare} has left, and nothing that {@link #apply} has used. */
+    default void discard(R resource, Call call) throws HostException {}
+
     /** Establishes the desired state from any prior state, including that of an interrupted apply. */
     void apply(R resource, Call call) throws HostException;
 

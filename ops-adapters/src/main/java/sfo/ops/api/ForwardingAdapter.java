@@ -34,6 +34,16 @@ public interface ForwardingAdapter<R extends Resource> extends Adapter<R> {
     }
 
     @Override
+    default void prepare(R resource, Call call) throws HostException {
+        inner().prepare(resource, call);
+    }
+
+    @Override
+    default void discard(R resource, Call call) throws HostException {
+        inner().discard(resource, call);
+    }
+
+    @Override
     default void keep(R resource, Call call) throws HostException {
         inner().keep(resource, call);
     }

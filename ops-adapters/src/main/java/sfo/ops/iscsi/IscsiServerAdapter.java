@@ -1,5 +1,7 @@
 package sfo.ops.iscsi;
 
+import sfo.ops.server.ParkedServers.Recipe;
+import sfo.ops.server.ParkedServers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +33,7 @@ import sfo.protocol.plan.Resource.IscsiServer;
  * that keep their access are not affected. All state is read from the server. Facts: {@code running} (yes or broken),
  * {@code targets} as tgtd reports them, with the sizes of their files.
  */
-public record IscsiServerAdapter(GroupServers servers) implements Adapter<IscsiServer> {
+public record IscsiServerAdapter(GroupServers servers, ParkedServers parked) implements Adapter<IscsiServer> {
     static final int PORT = 3260;
     /** I/O threads per LUN. The default of 16 would mean 1,600 threads for 100 LUNs. */
     private static final String THREADS = "8";
@@ -40,6 +42,10 @@ public record IscsiServerAdapter(GroupServers servers) implements Adapter<IscsiS
 
     /** A fact, and a file in the server's directory. */
     private static final String UNMODIFIED = "unmodified";
+
+    public IscsiServerAdapter(GroupServers servers) {
+        this(servers, new ParkedServers(servers));
+    }
 
     @Override
     public Class<IscsiServer> kind() {
@@ -99,6 +105,26 @@ public record IscsiServerAdapter(GroupServers servers) implements Adapter<IscsiS
     }
 
     @Override
+    public void prepare(IscsiServer resource, Call call) throws HostException {
+        Server server = server(resource);
+        boolean unmodified = resource.unmodified();
+        parked.park(server, recipe(volumes(resource), unmodified), () -> install(server, unmodified), call);
+    }
+
+    @Override
+    public void discard(IscsiServer resource, Call call) throws HostException {
+        parked.discard(server(resource), call);
+    }
+
+    private static List<Path> volumes(IscsiServer resource) {
+        return resource.mounts().values().stream().map(Path::of).toList();
+    }
+
+    private static Recipe recipe(List<Path> volumes, boolean unmodified) {
+        return new Recipe(List.of(unmodified), volumes, List.of());
+    }
+
+    @Override
     public void apply(IscsiServer resource, Call call) throws HostException {
         AllocatedFiles.need(resource);
         make(resource, wanted(resource), resource.unmodified(), call);
@@ -122,7 +148,7 @@ public record IscsiServerAdapter(GroupServers servers) implements Adapter<IscsiS
             throws HostException {
         Server server = server(resource);
         TgtControl control = control(server);
-        List<Path> seen = resource.mounts().values().stream().map(Path::of).toList();
+        List<Path> seen = volumes(resource);
         boolean inPlace = servers.listens(server, PORT)
                 && control.isReady(call)
                 && isUnmodified(server) == unmodified
@@ -147,7 +173,15 @@ public record IscsiServerAdapter(GroupServers servers) implements Adapter<IscsiS
 
     private void start(Server server, TgtControl control, List<Path> seen, boolean unmodified, Call call)
             throws HostException {
-        servers.stop(server, GRACE, call);
+        Recipe recipe = recipe(seen, unmodified);
+        parked.clear(server, recipe, call, wait -> servers.stop(server, GRACE, wait));
+        parked.start(server, PORT, install(server, unmodified), recipe, call);
+        servers.awaitListening(server, PORT, call);
+        servers.await(server, () -> "accept commands", () -> control.isReady(call), call);
+    }
+
+    /** Writes the files that need no volume, and returns the server's command. */
+    private List<String> install(Server server, boolean unmodified) throws HostException {
         // A private control socket keeps this tgtd apart from those of the host and of other groups.
         String socket = "TGT_IPC_SOCKET=" + server.file("control");
         List<String> command = new ArrayList<>(List.of("env", socket));
@@ -156,9 +190,7 @@ public record IscsiServerAdapter(GroupServers servers) implements Adapter<IscsiS
             RunFiles.write(server.file(UNMODIFIED), "");
         }
         command.addAll(List.of("tgtd", "--foreground", "--nr_iothreads", THREADS));
-        servers.start(server, PORT, command, seen, call);
-        servers.awaitListening(server, PORT, call);
-        servers.await(server, () -> "accept commands", () -> control.isReady(call), call);
+        return command;
     }
 
     private static void change(TgtControl control, List<ServedTarget> wanted, List<Path> mounts, Call call)

@@ -44,6 +44,8 @@ public final class Libc {
     public static final int STATX_BYTES = 256;
     public static final int O_PATH_CLOEXEC = 0x280000;
     public static final int AT_FDCWD = -100;
+    /** LOCK_EX and LOCK_NB. */
+    public static final int LOCK_EXCLUSIVE_NOW = 6;
 
     static {
         Native.register(Libc.class, "c");
@@ -74,6 +76,8 @@ public final class Libc {
 
     /** Does not throw, because the descriptor is gone even after an error. */
     public static native int close(int fd);
+
+    public static native int flock(int fd, int operation) throws LastErrorException;
 
     public static native int syncfs(int fd) throws LastErrorException;
 

@@ -50,6 +50,20 @@ record ByKernel<R extends Resource>(Predicate<R> wanted, Adapter<R> kernel, Adap
     }
 
     @Override
+    public void prepare(R resource, Call call) throws HostException {
+        if (wanted.test(resource)) {
+            program.discard(resource, call);
+        } else {
+            program.prepare(resource, call);
+        }
+    }
+
+    @Override
+    public void discard(R resource, Call call) throws HostException {
+        program.discard(resource, call);
+    }
+
+    @Override
     public void warmUp(R resource) throws HostException {
         of(resource).warmUp(resource);
     }

@@ -1,5 +1,6 @@
 package sfo.ops.network;
 
+import sfo.ops.network.prepared.PreparedNamespace;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -48,8 +49,23 @@ record GroupHostAdapter(Ip ip, Announcer announcer, HostLink hostLink, Needs nee
     }
 
     @Override
+    public void prepare(GroupHost resource, Call call) throws HostException {
+        if (!Namespace.of(resource.group()).isThere()) {
+            PreparedNamespace.create(ip.exec(), resource.group(), call);
+        }
+    }
+
+    @Override
+    public void discard(GroupHost resource, Call call) {
+        PreparedNamespace.discard(resource.group());
+    }
+
+    @Override
     public void apply(GroupHost resource, Call call) throws HostException {
         Namespace host = Namespace.of(resource.group());
+        if (!host.isThere() && PreparedNamespace.adopt(ip.exec(), resource.group(), host.toString(), call)) {
+            return;
+        }
         if (host.isThere() && !host.isSound()) {
             // An interrupted "ip netns add" left the file without a namespace.
             ip.act(Namespace.OWN, List.of("netns del " + host), call);

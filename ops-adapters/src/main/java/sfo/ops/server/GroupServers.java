@@ -56,6 +56,9 @@ public final class GroupServers {
     /** The file that holds the ID of the server's main process; see {@code private-view.sh}. */
     private static final String BEGUN = "begun";
 
+    /** The file that marks one of the {@link ParkedServers}. */
+    static final String GATE = "gate";
+
     /**
      * One server of one group.
      *
@@ -103,11 +106,16 @@ public final class GroupServers {
         return new Server(group, kind, folder, "sfo-" + group + "-" + kind + "-" + where);
     }
 
-    /** The servers of this kind that have a runtime directory. */
+    static boolean isGated(Server server) {
+        return Files.exists(server.file(GATE));
+    }
+
+    /** The servers of this kind that have a runtime directory, and are not parked. */
     public List<Server> all(String kind) throws HostException {
         return RunFiles.list(runDir.resolve("servers")).stream()
                 .filter(group -> Files.isDirectory(group.resolve(kind)))
                 .map(group -> server(String.valueOf(group.getFileName()), kind))
+                .filter(server -> !isGated(server))
                 .toList();
     }
 
@@ -151,7 +159,10 @@ public final class GroupServers {
      *     group's volume busy
      */
     public void start(Server server, List<String> command, List<Path> keep, Call call) throws HostException {
-        List<String> argv = inView(server, command, keep);
+        spawn(server, inView(server, command, keep), call);
+    }
+
+    void spawn(Server server, List<String> argv, Call call) throws HostException {
         Path log = server.file("output.log");
         RunFiles.delete(log);
         if (Systemd.isRunning()) {
@@ -165,14 +176,20 @@ public final class GroupServers {
     /** Wraps a command to run in the group's network namespace and a private mount namespace; see {@link #start}. */
     public List<String> inView(Server server, List<String> command, List<Path> keep) throws HostException {
         requireNamespace(server);
+        return inView(server, namespace(server.group()), OwnName.replacements(server.group()), command, keep);
+    }
+
+    /** @param ownFiles the files that the server sees instead of the host's, with their contents */
+    List<String> inView(Server server, Path network, Map<Path, String> ownFiles, List<String> command, List<Path> keep)
+            throws HostException {
         Io.TERSE.run("cannot create " + server.file("run"), () -> {
             Files.createDirectories(server.file("run"));
             Files.deleteIfExists(server.file(BEGUN));
         });
-        List<String> argv = new ArrayList<>(inside(server.group(), List.of()));
+        List<String> argv = new ArrayList<>(List.of("nsenter", "--net=" + network));
         argv.addAll(List.of("unshare", "--mount", "--propagation", "slave", "/bin/sh"));
         List<Path> keeps = visibleDirectories(server, keep);
-        RunFiles.write(server.file("mounts"), mounts(server, keeps));
+        RunFiles.write(server.file("mounts"), mounts(server, keeps, ownFiles));
         argv.addAll(List.of(
                 script("private-view.sh", server).toString(),
                 server.file("mounts").toString()));
@@ -193,7 +210,7 @@ public final class GroupServers {
      * The server's fstab: a private {@code /run}, with bind mounts for the host's {@code /run} paths in {@code keeps},
      * and the files of {@link OwnName}.
      */
-    private static String mounts(Server server, List<Path> keeps) throws HostException {
+    private static String mounts(Server server, List<Path> keeps, Map<Path, String> ownFiles) throws HostException {
         Path run = server.file("run");
         StringBuilder lines = new StringBuilder();
         lines.append(line(server.mark(), run, "tmpfs", "mode=0755,nosuid,nodev"));
@@ -202,7 +219,7 @@ public final class GroupServers {
                 lines.append(line(path.toString(), run.resolve(RUN.relativize(path)), "none", "rbind,X-mount.mkdir"));
             }
         }
-        for (var file : OwnName.replacements(server.group()).entrySet()) {
+        for (var file : ownFiles.entrySet()) {
             Path copy = server.file(String.valueOf(file.getKey().getFileName()));
             RunFiles.write(copy, file.getValue());
             lines.append(line(copy.toString(), file.getKey(), "none", "bind"));
@@ -282,9 +299,15 @@ public final class GroupServers {
         }
     }
 
-    /** The server's current processes, in no order. Also starts to watch for the server's exit. */
+    /** The server's current processes, in no order; none while it is parked. Also starts to watch for the server's exit. */
     public List<ProcessHandle> processes(Server server) throws HostException {
+        if (isGated(server)) {
+            return List.of();
+        }
         List<ProcessHandle> found = found(server);
+        if (isGated(server)) {
+            return List.of(); // It was parked during the search.
+        }
         watch(server, found);
         return found;
     }
@@ -505,9 +528,17 @@ public final class GroupServers {
     }
 
     /** Whether the server's main process has exited. Helpers such as rpcbind may outlive it, and do not count. */
-    private static boolean hasExited(Server server) throws HostException {
-        String pid = RunFiles.read(server.file(BEGUN));
-        return pid.matches("\\d+\n") && !isOf(server, Path.of("/proc", pid.strip()), new HashMap<>());
+    static boolean hasExited(Server server) throws HostException {
+        return main(server)
+                .filter(process -> !isOf(server, process, new HashMap<>()))
+                .isPresent();
+    }
+
+    /** The directory in /proc of the server's main process, once its view is complete. The process may have exited. */
+    static Optional<Path> main(Server server) throws HostException {
+        return Optional.of(RunFiles.read(server.file(BEGUN)))
+                .filter(pid -> pid.matches("\\d+\n"))
+                .map(pid -> Path.of("/proc", pid.strip()));
     }
 
     /** Whether a loopback connection succeeds in this thread's namespace. A closed port refuses it at once. */
@@ -525,12 +556,13 @@ public final class GroupServers {
      * and the host does not propagate mounts.
      */
     public List<Path> hiddenFrom(Server server, List<Path> folders) throws HostException {
-        List<ProcessHandle> processes = processes(server);
+        return hiddenFrom(processes(server).stream().findFirst().map(process -> Path.of("/proc/" + process.pid())), folders);
+    }
+
+    static List<Path> hiddenFrom(Optional<Path> process, List<Path> folders) {
         try {
             String here = ProcFs.mountInfo(Path.of("/proc/self"));
-            String there = processes.isEmpty()
-                    ? ""
-                    : ProcFs.mountInfo(Path.of("/proc/" + processes.get(0).pid()));
+            String there = process.isEmpty() ? "" : ProcFs.mountInfo(process.get());
             return folders.stream()
                     .filter(folder -> !MountTable.at(here, folder).equals(MountTable.at(there, folder)))
                     .toList();
@@ -547,10 +579,10 @@ public final class GroupServers {
     public void stop(Server server, Duration grace, Call call) throws HostException {
         // Warn only if there is an output log. A one-off command, such as a domain join, has none and is expected to
         // exit.
-        if (hasExited(server) && Files.exists(server.file("output.log"))) {
+        if (hasExited(server) && Files.exists(server.file("output.log")) && !isGated(server)) {
             LOG.warn("{} had exited: {}", server.unit(), ServerLogs.quote(server.folder()));
         }
-        List<ProcessHandle> left = processes(server);
+        List<ProcessHandle> left = evenIfParked(server);
         left.forEach(ProcessHandle::destroy);
         long killAt = System.nanoTime() + grace.toNanos();
         while (!left.isEmpty()) {
@@ -561,9 +593,13 @@ public final class GroupServers {
             Poll.QUICKLY.pause();
             left = stillRunning(server, left);
             if (left.isEmpty()) {
-                left = processes(server);
+                left = evenIfParked(server);
             }
         }
         RunFiles.delete(server.folder());
+    }
+
+    private List<ProcessHandle> evenIfParked(Server server) throws HostException {
+        return isGated(server) ? found(server) : processes(server);
     }
 }

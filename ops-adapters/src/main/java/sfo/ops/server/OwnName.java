@@ -32,8 +32,12 @@ final class OwnName {
 
     /** The files that the server must see instead of the host's, with their contents. Most hosts need none. */
     static Map<Path, String> replacements(String group) throws HostException {
+        return replacements(Namespace.of(group).call(OwnName::hasIpv4, Call.within(Duration.ofSeconds(10))));
+    }
+
+    /** @param ipv4 whether the server has an IPv4 address */
+    static Map<Path, String> replacements(boolean ipv4) throws HostException {
         String name = RunFiles.read(Path.of("/proc/sys/kernel/hostname")).strip();
-        boolean ipv4 = Namespace.of(group).call(OwnName::hasIpv4, Call.within(Duration.ofSeconds(10)));
         Map<Path, String> files = new LinkedHashMap<>();
         for (Path file : List.of(HOSTS, SWITCH)) {
             // A link into /run has no target in the server's view.

@@ -59,14 +59,18 @@ public enum Preload {
         this.file = file;
     }
 
-    /** Unpacks the libraries for a server that is stopped, and returns the arguments to put before its command. */
+    /** Unpacks the libraries for a server that is stopped or parked, and returns the arguments to put before its command. */
     public static List<String> prepare(GroupServers servers, Server server, List<Preload> libraries)
             throws HostException {
         Path script = servers.script("preload.sh", server);
+        servers.script("gate.sh", server);
         Policy policy = servers.libraries;
         for (Preload library :
                 Stream.concat(libraries.stream(), policy.added().stream()).toList()) {
-            unpack(policy.source(), server, library.file);
+            // The script of a parked server may be reading its copy.
+            if (!Files.exists(server.file(library.file))) {
+                unpack(policy.source(), server, library.file);
+            }
         }
         boolean proved = libraries.isEmpty() || policy.proved().test(server.kind());
         RunFiles.write(server.file(UNPROVED), proved ? "" : "sync always = yes\n");

@@ -55,6 +55,8 @@ END
 case $1 in
 start)
     trap end EXIT
+    # shellcheck source=/dev/null
+    . "$2/gate.sh"
     # clients that reclaim ask for the server that they left
     printf '%s' "$3" >/proc/sys/kernel/hostname
     mkdir -p /run/rpc_pipefs /run/nfs /run/exported
@@ -70,7 +72,7 @@ start)
     # If the monitor cannot record a client, lockd refuses each NFSv3 lock at once.
     mkdir -p /run/no-locks/current /run/no-locks/previous
     mkdir -m 500 /run/no-locks/current/sm
-    unshare --mount --propagation unchanged /bin/sh "$2/status-monitor.sh" "$2" "${SFO_NFS_MONITOR:-/run/no-locks}" "$SFO_NFS_GRACE" ||
+    unshare --mount --propagation unchanged /bin/sh "$2/status-monitor.sh" "$2" /run/no-locks ||
         [ -z "${SFO_NFS_MONITOR:-}" ] || printf 'rpc.statd did not start; see %s' "$2/output.log" >"$2/no-monitor"
     # The host's /run is often mounted noexec.
     install "$2/nfsd-recovery" /run

@@ -1,7 +1,7 @@
 #!/bin/sh
-# nfs-server.sh FOLDER
+# nfs-server.sh FOLDER [locks]
 # The group's rpcbind and D-Bus, at once, which return when they listen; then its NFS server in their place.
-# NfsGrace sets the SFO_NFS variables. With SFO_NFS_MONITOR, NFSv3 locks are served too.
+# With "locks", NFSv3 locks are served too. NfsGrace sets the SFO_NFS variables, which gate.sh reads.
 set -e
 rpcbind &
 rpcbind=$!
@@ -25,16 +25,18 @@ case $version in
 *"Release = V"[234].*) ;;
 *) options="$options; s/^    Enable_UDP = /    Allow_Set_Io_Flusher_Fail = true; Enable_UDP = false; #&/" ;;
 esac
-sed -i "$options" "$1/ganesha.conf"
 # Another version could grant a lock that the preloaded library does not see.
 case $version in
 *"Release = V"[46].*) ;;
 *) export SFO_NFS_UNKNOWN_VERSION=1 ;;
 esac
-if [ -n "${SFO_NFS_MONITOR:-}" ]; then
-    unshare --mount --propagation unchanged /bin/sh "$1/status-monitor.sh" "$1" "$SFO_NFS_MONITOR" "$SFO_NFS_GRACE" ||
+if [ $# = 2 ]; then
+    unshare --mount --propagation unchanged /bin/sh "$1/status-monitor.sh" "$1" ||
         printf 'rpc.statd did not start; see %s' "$1/output.log" >"$1/no-monitor"
 fi
+# shellcheck source=/dev/null
+. "$1/gate.sh"
+sed -i "$options" "$1/ganesha.conf"
 DBUS_SYSTEM_BUS_ADDRESS="unix:path=$1/dbus.sock"
 export DBUS_SYSTEM_BUS_ADDRESS
 # ganesha-access.so needs every access check to read the file's mode again. The setting is kept out of ganesha.conf,

@@ -10,5 +10,7 @@ for library in "${0%/*}"/*.so; do
     fi
 done
 [ -z "$LD_PRELOAD" ] || cp "${0%/*}"/*.so /run
+# shellcheck source=/dev/null
+. "${0%/*}/gate.sh"
 export LD_PRELOAD SFO_SERVER_RUN="${0%/*}" SFO_FLUSH_RULES="${0%/*}/flush-rules"
 exec "$@"

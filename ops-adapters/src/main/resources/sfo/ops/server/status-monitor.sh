@@ -1,31 +1,36 @@
 #!/bin/sh
-# status-monitor.sh FOLDER STATE GRACE
+# status-monitor.sh FOLDER [FALLBACK]
 # Starts rpc.statd for a group's NFS server, and returns when it listens. Runs after rpcbind and before the server, in a copy of
 # the server's view that unshare has made.
-# FOLDER is the server's runtime directory, STATE the directory that StatusMonitor prepared on the volume.
+# FOLDER is the server's runtime directory. SFO_NFS_MONITOR is the directory that StatusMonitor prepared on the volume. If there
+# is none, the monitor uses FALLBACK, or does not start.
 # In the background, it then waits for the failover addresses and asks the previous server's clients to reclaim their locks.
 set -e
-folder=$1 state=$2 grace=$3
+folder=$1 fallback=${2:-}
 work=/run/status-monitor
 
 # An /etc without DNS: the monitor starts before the network is up, and clients are recorded by their addresses.
 mkdir -p $work/etc
+set --
 for name in netconfig protocols services rpc passwd group ld.so.cache hosts.allow hosts.deny; do
     if [ -e /etc/$name ]; then set -- "$@" /etc/$name; fi
 done
-shift 3
 cp -L "$@" $work/etc
 printf 'hosts: files\npasswd: files\ngroup: files\n' >$work/etc/nsswitch.conf
 printf '127.0.0.1 localhost\n::1 localhost\n' >$work/etc/hosts
 mount -n --bind $work/etc /etc
-mount -n --bind "$state/current" /var/lib/nfs
 # These settings belong to the whole kernel, and so to the host's own NFS client and server.
 if [ -d /proc/sys/fs/nfs ]; then mount -n -t tmpfs none /proc/sys/fs/nfs; fi
 
 # The daemons run as the owner of their directory. The ID of statd can differ between appliances.
 user=$(id -u statd 2>/dev/null || echo 65534)
-find /var/lib/nfs ! -uid "$user" -exec chown "$user:65534" {} +
 install -m 755 "$folder/status-callout.sh" $work/callout
+# shellcheck source=/dev/null
+. "$folder/gate.sh"
+state=${SFO_NFS_MONITOR:-$fallback} grace=$SFO_NFS_GRACE
+[ -n "$state" ] || exit 0
+mount -n --bind "$state/current" /var/lib/nfs
+find /var/lib/nfs ! -uid "$user" -exec chown "$user:65534" {} +
 # Distributions build rpc.statd with different default directories.
 rpc.statd --state-directory-path /var/lib/nfs --no-notify --port 32765 --ha-callout $work/callout
 

@@ -71,6 +71,12 @@ public sealed interface Resource {
         return false;
     }
 
+    /** Whether this is the group's SMB, NFS or iSCSI server. */
+    @JsonIgnore
+    default boolean isServer() {
+        return this instanceof SmbServer || this instanceof NfsServer || this instanceof IscsiServer;
+    }
+
     /**
      * The local copy is the primary under {@code claim}: its export to the former primary is closed, and its device is
      * ready to mount. The step fails if the volume has recorded a higher claim or is inconsistent. Reverting the step

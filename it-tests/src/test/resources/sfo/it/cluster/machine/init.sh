@@ -26,6 +26,8 @@ ln -s /proc/self/fd /dev/fd
 ln -s fd/0 /dev/stdin
 # The new mount API has no unnamed options.
 LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs -o "$shared" none "$shared"
+# As systemd does.
+mount --make-rshared /
 # RNDADDENTROPY: without a seed, the first programs that need random numbers wait.
 perl -0777 -ne 'open R, "/dev/random" and ioctl R, 0x40085203, $s = pack "i i/a*", 512, $_ or die $!' "$shared/$name/seed"
 

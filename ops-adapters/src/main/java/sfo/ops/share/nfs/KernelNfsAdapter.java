@@ -269,9 +269,9 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         if (startup.locks) {
             RunFiles.write(server.file(LOCKS), "yes");
         }
-        List<String> argv =
-                new ArrayList<>(NfsGrace.prepare(servers, server, Path.of(resource.state()), grace, startup.locks));
-        argv.addAll(List.of("unshare", "--uts", "/bin/sh", script(server), "start"));
+        NfsGrace.install(servers, server);
+        NfsGrace.prepare(server, Path.of(resource.state()), grace, startup.locks);
+        List<String> argv = new ArrayList<>(List.of("unshare", "--uts", "/bin/sh", script(server), "start"));
         argv.addAll(List.of(server.folder().toString(), server.group(), state.toString()));
         servers.start(server, PORT, argv, seen, call);
         servers.awaitListening(server, PORT, call);

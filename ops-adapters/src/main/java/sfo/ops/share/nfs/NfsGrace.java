@@ -1,5 +1,6 @@
 package sfo.ops.share.nfs;
 
+import sfo.protocol.model.ShellWord;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,17 +56,23 @@ public final class NfsGrace {
         this.server = servers.server(group, "nfs");
     }
 
-    /** Prepares a start of either server, and returns the arguments to put before its command. */
-    static List<String> prepare(GroupServers servers, Server server, Path state, int seconds, boolean v3Locks)
-            throws HostException {
-        servers.script("status-monitor.sh", server);
-        servers.script("status-callout.sh", server);
-        List<String> argv = new ArrayList<>(
-                List.of("env", "SFO_NFS_STATE=" + state, "SFO_NFS_RUN=" + server.folder(), "SFO_NFS_GRACE=" + seconds));
-        if (v3Locks) {
-            StatusMonitor.prepare(server, state).ifPresent(directory -> argv.add("SFO_NFS_MONITOR=" + directory));
+    /** Writes the scripts that either server's start script needs. */
+    static void install(GroupServers servers, Server server) throws HostException {
+        for (String script : List.of("gate.sh", "status-monitor.sh", "status-callout.sh")) {
+            servers.script(script, server);
         }
-        return argv;
+    }
+
+    /** Prepares the volume for a start of either server, and writes the variables that {@code gate.sh} reads. */
+    static void prepare(Server server, Path state, int seconds, boolean v3Locks) throws HostException {
+        List<String> variables = new ArrayList<>(
+                List.of("SFO_NFS_STATE=" + state, "SFO_NFS_RUN=" + server.folder(), "SFO_NFS_GRACE=" + seconds));
+        if (v3Locks) {
+            StatusMonitor.prepare(server, state).ifPresent(directory -> variables.add("SFO_NFS_MONITOR=" + directory));
+        }
+        RunFiles.write(
+                server.file("environment"),
+                variables.stream().map(ShellWord::of).collect(Collectors.joining(" ", "export ", "\n")));
     }
 
     /** The clients for which the server is waiting. */

@@ -1,5 +1,8 @@
 package sfo.ops.share.nfs;
 
+import java.util.stream.Stream;
+import sfo.ops.server.ParkedServers.Recipe;
+import sfo.ops.server.ParkedServers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,11 +64,13 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
 
     private final Exec exec;
     private final GroupServers servers;
+    private final ParkedServers parked;
     private final ClientAddresses addresses;
 
     public NfsServerAdapter(Exec exec, GroupServers servers) {
         this.exec = exec;
         this.servers = servers;
+        this.parked = new ParkedServers(servers);
         this.addresses = new ClientAddresses(exec);
     }
 
@@ -145,6 +150,46 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     }
 
     @Override
+    public void prepare(NfsServer resource, Call call) throws HostException {
+        Server server = servers.server(resource.group(), "nfs");
+        Libraries libraries = Libraries.of(resource.settings(), resource.shares());
+        boolean locks = NfsLocks.enabled(resource);
+        parked.park(server, recipe(resource, libraries, locks), () -> install(server, libraries, locks), call);
+    }
+
+    @Override
+    public void discard(NfsServer resource, Call call) throws HostException {
+        parked.discard(servers.server(resource.group(), "nfs"), call);
+    }
+
+    private static Recipe recipe(NfsServer resource, Libraries libraries, boolean locks) {
+        return new Recipe(
+                List.of(libraries, locks),
+                ShareDirectories.visible(resource.state(), resource.mounts()),
+                Stream.of("ganesha.nfsd", "rpcbind", "dbus-daemon", StatusMonitor.PROGRAM)
+                        .flatMap(program -> Exec.find(program).stream())
+                        .toList());
+    }
+
+    /** Writes the files that need no volume, and returns the server's command. */
+    private List<String> install(Server server, Libraries wanted, boolean locks) throws HostException {
+        RunFiles.write(server.file("dbus.conf"), bus(server));
+        NfsGrace.install(servers, server);
+        // Even an unmodified server gets this library, because it decides what clients may read.
+        List<Preload> libraries = new ArrayList<>(List.of(Preload.GANESHA_ACCESS));
+        if (wanted != Libraries.UNMODIFIED) {
+            libraries.addAll(List.of(Preload.GANESHA_RECOVERY, Preload.SHOW_QUOTAS));
+        }
+        if (wanted == Libraries.SYNCED) {
+            libraries.add(Preload.SYNC_CHANGES);
+        }
+        Preload.prepare(servers, server, libraries);
+        String script = servers.script("nfs-server.sh", server).toString();
+        String folder = server.folder().toString();
+        return locks ? List.of("/bin/sh", script, folder, "locks") : List.of("/bin/sh", script, folder);
+    }
+
+    @Override
     public void apply(NfsServer resource, Call call) throws HostException {
         ShareDirectories.require(resource.shares(), resource.mounts());
         NfsConf.Rendered rendered = NfsConf.rendered(resource, addresses.lookUp(resource, call));
@@ -194,7 +239,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         current.prepareFor(wanted, exec, server, resource.mounts().values(), call);
         Call rest = call;
         if (!inPlace) {
-            rest = start(resource, server, wanted, seen, call);
+            rest = start(resource, server, wanted, call);
             ServerResolver.install(exec, servers, server, resource.shares(), rest);
         } else if (!current.equals(wanted) || !there.equals(config)) {
             if (!there.equals(loaded) || !unmoved.equals(loaded)) {
@@ -262,35 +307,25 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 server, call, wait -> servers.await(server, () -> "reload its exports", reloaded, wait));
     }
 
-    private Call start(NfsServer resource, Server server, ServerConfig wanted, List<Path> seen, Call call)
+    private Call start(NfsServer resource, Server server, ServerConfig wanted, Call call)
             throws HostException {
         String config = wanted.text();
         PortMapper.require();
+        Libraries libraries = wanted.options().libraries();
+        boolean locks = NfsGlobals.enablesLocks(config);
+        Recipe recipe = recipe(resource, libraries, locks);
         finishRequests(server, call);
-        stop(server, call);
+        parked.clear(server, recipe, call, wait -> stop(server, wait));
         RunFiles.write(server.file(CONF), config);
         wanted.installOptions(server);
-        RunFiles.write(server.file("dbus.conf"), bus(server));
-        String script = servers.script("nfs-server.sh", server).toString();
         Path state = Path.of(resource.state());
         int lease = NfsGlobals.lease(wanted);
         int grace = NfsLease.begin(state, lease);
-        List<String> argv =
-                new ArrayList<>(NfsGrace.prepare(servers, server, state, grace, NfsGlobals.enablesLocks(config)));
-        argv.addAll(List.of("/bin/sh", script, server.folder().toString()));
+        NfsGrace.prepare(server, state, grace, locks);
         RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, lease, grace));
-        boolean synced = wanted.options().libraries() == Libraries.SYNCED;
-        // Even an unmodified server gets this library, because it decides what clients may read.
-        List<Preload> libraries = new ArrayList<>(List.of(Preload.GANESHA_ACCESS));
-        if (wanted.options().libraries() != Libraries.UNMODIFIED) {
-            libraries.addAll(List.of(Preload.GANESHA_RECOVERY, Preload.SHOW_QUOTAS));
-        }
-        if (synced) {
-            libraries.add(Preload.SYNC_CHANGES);
-        }
-        Preload.prepare(servers, server, libraries);
+        boolean synced = libraries == Libraries.SYNCED;
         HiddenDirectories.markShown(server, resource);
-        servers.start(server, PORT, argv, seen, call);
+        parked.start(server, PORT, install(server, libraries, locks), recipe, call);
         if (!synced) {
             durable(state, call);
         }

@@ -1,5 +1,7 @@
 package sfo.ops.share.smb;
 
+import sfo.ops.server.ParkedServers.Recipe;
+import sfo.ops.server.ParkedServers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,11 +51,13 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     private final Exec exec;
     private final GroupServers servers;
+    private final ParkedServers parked;
     private final SmbClients clients;
 
     public SmbServerAdapter(Exec exec, GroupServers servers) {
         this.exec = exec;
         this.servers = servers;
+        this.parked = new ParkedServers(servers);
         this.clients = new SmbClients(exec, servers);
     }
 
@@ -134,6 +138,30 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
                         resource, servers.server(resource.group(), "smb").folder())
                 .facts();
         SmbConf.sections(ServerConfig.of(facts).text());
+    }
+
+    /** The scripts for a domain and for persistent handles need the volume from their start, so they are not parked. */
+    @Override
+    public void prepare(SmbServer resource, Call call) throws HostException {
+        Server server = servers.server(resource.group(), "smb");
+        if (resource.domain().isPresent() || PersistentHandles.areUsedFor(resource.shares())) {
+            parked.discard(server, call);
+            return;
+        }
+        Libraries libraries = Libraries.of(resource.settings(), resource.shares());
+        parked.park(server, recipe(resource, libraries, ""), () -> install(server, libraries, "", resource), call);
+    }
+
+    @Override
+    public void discard(SmbServer resource, Call call) throws HostException {
+        parked.discard(servers.server(resource.group(), "smb"), call);
+    }
+
+    private static Recipe recipe(SmbServer resource, Libraries libraries, String config) {
+        return new Recipe(
+                List.of(libraries, DomainMember.isOne(config), config.contains(PersistentHandles.GLOBAL)),
+                ShareDirectories.visible(resource.state(), resource.mounts()),
+                InstalledModules.directories(false).stream().map(Path::of).toList());
     }
 
     @Override
@@ -263,10 +291,37 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     private void start(Server server, ServerConfig wanted, SmbServer resource, Call call) throws HostException {
         String config = wanted.text();
-        servers.stop(server, GRACE, call);
+        Recipe recipe = recipe(resource, wanted.options().libraries(), config);
+        parked.clear(server, recipe, call, wait -> servers.stop(server, GRACE, wait));
         SmbConf.write(server, config);
         installUserFolders(server, config);
         wanted.installOptions(server);
+        if (config.contains(PersistentHandles.GLOBAL)) {
+            PersistentHandles.linkDatabases(server, resource);
+        } else {
+            PersistentHandles.discard(resource);
+        }
+        List<String> command = install(server, wanted.options().libraries(), config, resource);
+        GuardedShares.install(server, config, resource.mounts().values());
+        parked.start(server, PORT, command, recipe, call);
+        Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));
+        if (wanted.options().libraries() == Libraries.SYNCED) {
+            Preload.requireSynced(servers, server, rest);
+        }
+        GuardedShares.verify(servers, server, config, resource.mounts().values());
+        if (GuestOwner.isNeeded(config)) {
+            GuestOwner.map(exec, server, rest);
+        }
+        RunFiles.write(server.file(LOADED), config);
+    }
+
+    /**
+     * Writes the server's scripts and libraries, and returns its command.
+     *
+     * @param config empty for a server without a domain or persistent handles
+     */
+    private List<String> install(Server server, Libraries wanted, String config, SmbServer resource)
+            throws HostException {
         List<Preload> libraries = new ArrayList<>(List.of(
                 Preload.DRAIN_CLIENTS,
                 Preload.LINUX_HANDLES,
@@ -280,31 +335,15 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             libraries.add(Preload.ABSENT_CONTROLLER);
         }
         if (config.contains(PersistentHandles.GLOBAL)) {
-            PersistentHandles.linkDatabases(server, resource);
-
             command.addAll(PersistentHandles.prepareMtab(servers, server, resource));
-        } else {
-            PersistentHandles.discard(resource);
         }
-        boolean synced = wanted.options().libraries() == Libraries.SYNCED;
-        if (synced) {
+        if (wanted == Libraries.SYNCED) {
             libraries.add(Preload.SYNC_CHANGES);
         }
-        boolean unmodified = wanted.options().libraries() == Libraries.UNMODIFIED;
-        command.addAll(Preload.prepare(servers, server, unmodified ? List.of() : libraries));
-        GuardedShares.install(server, config, resource.mounts().values());
+        command.addAll(Preload.prepare(servers, server, wanted == Libraries.UNMODIFIED ? List.of() : libraries));
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         command.add(GuestOwner.KEEP_MAPPING);
-        servers.start(server, PORT, command, ShareDirectories.visible(resource.state(), resource.mounts()), call);
-        Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));
-        if (synced) {
-            Preload.requireSynced(servers, server, rest);
-        }
-        GuardedShares.verify(servers, server, config, resource.mounts().values());
-        if (GuestOwner.isNeeded(config)) {
-            GuestOwner.map(exec, server, rest);
-        }
-        RunFiles.write(server.file(LOADED), config);
+        return command;
     }
 
     /**
