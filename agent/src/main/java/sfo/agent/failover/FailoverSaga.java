@@ -60,6 +60,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     /** The delay before a failed revert is retried, multiplied by the number of failures. */
     private static final Duration RETRY = Duration.ofMillis(300);
 
+    /** A later {@link Prepare} belongs to a new attempt. */
+    private static final Duration SAME_ATTEMPT = Duration.ofSeconds(10);
+
     public sealed interface Command {}
 
     /** Carries a request from the group's member, or the outcome of a step. */
@@ -234,7 +237,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             mayOpen = before(longer.until());
         } else if (order instanceof Prepare prepare && state.opened().isEmpty()) {
             // A handover prepares again when the address is already down. A second warm-up would only delay it.
-            if (ahead.equals(Ahead.NOTHING)) {
+            if (ahead.equals(Ahead.NOTHING) || System.nanoTime() - ahead.at() > SAME_ATTEMPT.toNanos()) {
                 WarmUp.start(runner, SerializationExtension.get(context.getSystem()), prepare);
             }
             ahead = Ahead.look(runner, prepare.plan().steps(), Duration.ofMillis(prepare.afterMillis()));

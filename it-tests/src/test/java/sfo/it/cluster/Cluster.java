@@ -143,6 +143,14 @@ public abstract class Cluster implements AutoCloseable {
             standby.sfo.awaitCheck();
         }
     }
+    /** Waits until a standby with real servers has brought that many to the point at which they need the volume. */
+    public final void awaitPrepared(Node standby, int servers) {
+        Wait.until(
+                standby + " has prepared its servers",
+                () -> standby.sh("pgrep -cxf 'flock --shared 9' || :").strip(),
+                Integer.toString(servers)::equals);
+    }
+
     /** Cuts the power of the survivor's peer, and fails over. */
     public final Reply failOverTo(Node survivor, String... options) {
         peerOf(survivor).cutPower();

@@ -90,6 +90,8 @@ class DoneOrUndoneIT extends Scenario {
     private void assertEachIsRolledBack(List<String> kinds) {
         RunningClient writer = cluster.startWriter("records");
         writer.awaitWrites(50);
+        // The first failure meets prepared servers. Its rollback ends them, so the next ones meet cold starts.
+        cluster.awaitPrepared(b, 3);
         SurvivorState before = SurvivorState.afterPowerCut(cluster);
         assertRefusedWithout("/usr/sbin/smbd", "samba");
         assertRefusedWithout("/usr/bin/ganesha.nfsd", "nfs-ganesha");
@@ -232,6 +234,10 @@ class DoneOrUndoneIT extends Scenario {
         RunningClient writer = cluster.startWriter("records-" + System.nanoTime());
         restart(round, b, round.failover());
         cluster.awaitReady(a);
+        // Half of the rounds wait for the preparation. The others usually begin before a new agent has made it.
+        if (round.toString().hashCode() % 2 == 0) {
+            cluster.awaitPrepared(b, 3);
+        }
         var asStandby = b.dump();
         try (AddressWatch address = AddressWatch.start(cluster)) {
             writer.awaitWrites(40);

@@ -245,6 +245,12 @@ public final class VolumeBackEnds implements Mirror {
         }
 
         @Override
+        public void warmUp(R resource) throws HostException {
+            R now = running.of(resource);
+            of.apply(now).warmUp(now);
+        }
+
+        @Override
         public void apply(R resource, Call call) throws HostException {
             preparation.run(resource, call);
             R now = running.of(resource);

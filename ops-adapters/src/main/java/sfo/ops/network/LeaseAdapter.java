@@ -94,8 +94,9 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
                             + ToolOutput.summary(made.err())
                             + "; use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS (see: uname -r), or create the group without --lease");
         }
-        // Verify the rules, because their absence would go unnoticed until a partition.
-        if (!holds(resource, inspect(resource, call))) {
+        // Verify the rules, because their absence would go unnoticed until a partition. The echo comes from the kernel.
+        boolean echoed = made.out().contains("hook ingress") && made.out().contains("hook egress");
+        if (!echoed && !holds(resource, inspect(resource, call))) {
             throw new HostException("nft reported success, but there is no isolation lease on " + slot + " in " + host
                     + "; see: ip netns exec " + host + " nft list ruleset");
         }
@@ -109,12 +110,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         }
         until.remove(resource.group());
         written.remove(resource.group());
-        Exec.Output gone = nft(host, "delete table " + table(resource.slot()), call);
-        // A successful removal prints nothing.
-        if (!gone.out().isEmpty() || (!gone.ok() && !isMissing(gone))) {
-            throw new HostException("failed to remove the isolation lease on " + resource.slot() + " in " + host
-                    + ": nft: " + ToolOutput.summary(gone.err() + gone.out()));
-        }
+        host.call(() -> LeaseElements.remove(resource.slot()), call);
     }
 
     boolean hasExpired(String group) {
@@ -161,12 +157,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
     }
 
     private Exec.Output nft(Namespace host, String script, Call call) throws HostException {
-        return exec.run(call, List.of("ip", "netns", "exec", host.toString(), "nft", "-f", "-"), script);
-    }
-
-    private static boolean isMissing(Exec.Output output) {
-        // Also match nft's "Error: ", because "ip netns exec" reports a missing nft with the same errno text.
-        return output.err().contains("Error: ") && output.err().contains("No such file or directory");
+        return exec.run(call, List.of("nsenter", "--net=" + host.path(), "nft", "--echo", "-f", "-"), script);
     }
 
     private static String table(String slot) {

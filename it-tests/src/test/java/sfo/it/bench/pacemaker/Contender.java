@@ -1,5 +1,6 @@
 package sfo.it.bench.pacemaker;
 
+import sfo.it.cluster.Cluster;
 import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Need;
 import sfo.it.cluster.Node;
@@ -27,7 +28,8 @@ interface Contender {
     static ClusterSpec machines(int diskMebibytes) {
         return ClusterSpec.needing(Need.REAL_SERVERS)
                 .tools("linux.uml", "gcc", "sqlite3", "tgtd", "iscsiadm", "mount.nfs", "mount.cifs")
-                .automatic()
+                .nodes("a", "b", Cluster.WITNESS)
+                .group("--lease 3 --auto-failover on")
                 .engine(Engine.DRBD)
                 .disks(diskMebibytes)
                 .withoutVolume()

@@ -8,7 +8,7 @@ import sfo.it.cluster.Operator;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.Wait;
 
-/** simple-failover with managed DRBD, a witness and a lease of 5 s. */
+/** simple-failover with managed DRBD, a witness and a lease of 3 s. */
 record Product(Cluster cluster) implements Contender {
     @Override
     public void setUp() {
@@ -39,6 +39,7 @@ record Product(Cluster cluster) implements Contender {
         // A second automatic failover within an hour suspends the next one.
         active.sfo.must("group set demo --auto-failover on");
         active.sfo.await("the replica vote is in force", Status::holdsWrites);
+        cluster.awaitPrepared(cluster.peerOf(active), 3);
         return active;
     }
 

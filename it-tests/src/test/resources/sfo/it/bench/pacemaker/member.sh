@@ -5,12 +5,12 @@ set -eu
 profile=$1 disk=$2 shared=$3
 tuned() { [ "$profile" != tuned ] || printf '%s\n' "$@"; }
 
-# The tuned profile declares a member dead after 5 s (token and consensus), which is the length of the product's lease.
+# The tuned profile declares a member dead after 3 s (token and consensus), which is the length of the product's lease.
 cat >/etc/corosync/corosync.conf <<END
 totem {
     version: 2
     cluster_name: bench
-    $(tuned 'token: 2250' 'consensus: 2750')
+    $(tuned 'token: 1350' 'consensus: 1650')
 }
 system {
     move_to_root_cgroup: no
@@ -26,7 +26,7 @@ quorum {
     device {
         model: net
         votes: 1
-        $(tuned 'timeout: 3000')
+        $(tuned 'timeout: 1800')
         net {
             host: 10.77.0.13
             algorithm: ffsplit

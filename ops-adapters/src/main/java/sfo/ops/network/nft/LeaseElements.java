@@ -7,6 +7,7 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.nbd.GenericNetlink.Attributes;
 import sfo.ops.volume.nbd.KernelSocket;
@@ -28,6 +29,8 @@ public final class LeaseElements {
     private static final int BATCH_BEGIN = 16;
     private static final int BATCH_END = 17;
     private static final int NFTABLES = 10;
+    private static final int DELETE_TABLE = NFTABLES << 8 | 2;
+    private static final int TABLE_NAME = 1;
     private static final int NEW_ELEMENT = NFTABLES << 8 | 12;
     private static final int DELETE_ELEMENT = NFTABLES << 8 | 14;
     private static final int NETDEV = 5;
@@ -58,14 +61,28 @@ public final class LeaseElements {
      *     lease
      */
     public static boolean renew(Map<String, Integer> slots, long until, boolean running) throws HostException {
+        return run(
+                "renew",
+                transaction -> slots.forEach((slot, index) -> transaction.replace(slot, index, until, running)));
+    }
+
+    /** Deletes an interface's table. Call this in the group's network namespace. Returns false if it is missing. */
+    public static boolean remove(String slot) throws HostException {
+        return run(
+                "remove",
+                transaction ->
+                        transaction.add(DELETE_TABLE, ACKNOWLEDGE, new Attributes().text(TABLE_NAME, table(slot))));
+    }
+
+    private static boolean run(String verb, Consumer<LeaseElements> changes) throws HostException {
         try (KernelSocket socket = KernelSocket.netfilter()) {
             LeaseElements transaction = new LeaseElements();
             transaction.add(BATCH_BEGIN, 0, new Attributes());
-            slots.forEach((slot, index) -> transaction.replace(slot, index, until, running));
+            changes.accept(transaction);
             transaction.add(BATCH_END, 0, new Attributes());
             return transaction.commit(socket);
         } catch (IOException e) {
-            throw new HostException("cannot renew the isolation lease: " + e.getMessage(), e);
+            throw new HostException("cannot " + verb + " the isolation lease: " + e.getMessage(), e);
         }
     }
 

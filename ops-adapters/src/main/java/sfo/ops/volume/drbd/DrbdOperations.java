@@ -100,6 +100,11 @@ record DrbdOperations(
     }
 
     @Override
+    public void expect() {
+        invitation.onTakeover();
+    }
+
+    @Override
     public void apply(PrimaryVolume resource, Call call) throws HostException {
         Claims.refuseStale(file.need(), resource.claim());
         host.apply(resource.volume(), new Promotion(resource.claim(), resource.lossAccepted()), call);

@@ -78,6 +78,9 @@ public abstract class EngineMirror<P extends EngineMirror.Lockable> implements M
         /** The facts of a primary are those of {@link #primary}. */
         Facts inspect(Volume volume, Call call) throws HostException;
 
+        /** Notes that a promotion is about to be requested. Unlike the other methods, it is called without the lock. */
+        default void expect() {}
+
         void apply(PrimaryVolume resource, Call call) throws HostException;
 
         void revert(Volume volume, Facts before, Call call) throws HostException;
@@ -114,6 +117,11 @@ public abstract class EngineMirror<P extends EngineMirror.Lockable> implements M
                         resource.group(),
                         volume.name(),
                         parts -> promoter.apply(parts).inspect(volume, call));
+            }
+
+            @Override
+            public void warmUp(PrimaryVolume resource) {
+                promoter.apply(of(resource.group(), resource.volume())).expect();
             }
 
             @Override

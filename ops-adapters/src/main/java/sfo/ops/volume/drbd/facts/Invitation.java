@@ -23,7 +23,16 @@ public final class Invitation {
     /** Whether this agent's last connection attempt carries {@code --discard-my-data}. */
     private boolean discarding;
 
+    /** Until when a lost link is given up at once. */
+    private volatile long takeoverUntil = System.nanoTime();
+
+    /** A promotion would end the attempt anyway. Ending it earlier saves taking a snapshot and dropping it again. */
+    public void onTakeover() {
+        takeoverUntil = System.nanoTime() + INVITATION.toNanos();
+    }
+
     public void onInvited(Claim claim) {
+        takeoverUntil = System.nanoTime();
         invitedBy = Optional.of(claim);
         contactAt = System.nanoTime();
     }
@@ -47,6 +56,7 @@ public final class Invitation {
                 && !now.isConnected()
                 && !now.isStandAlone()
                 && ((DrbdFacts.hasSpares(volume) && invitedBy.isEmpty())
+                        || System.nanoTime() - takeoverUntil < 0
                         || System.nanoTime() - contactAt > INVITATION.toNanos());
     }
 

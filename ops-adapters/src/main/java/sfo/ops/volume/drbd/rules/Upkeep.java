@@ -58,7 +58,9 @@ public record Upkeep(
             }
             MirrorRecord record = facts.record();
             boolean usable = record.role() == Role.SECONDARY && record.sync() != Sync.NEW && record.sync() != Sync.SOLO;
-            return facts.keep().runIf(usable && facts.status().isPresent(), Command.KEEP_OLDER_COPY);
+            // A replica that does not listen gets a resync only through an Opening, which takes the snapshot itself.
+            boolean listens = facts.is(now -> !now.isStandAlone()) && !facts.has(Condition.UNINVITED);
+            return facts.keep().runIf(usable && listens, Command.KEEP_OLDER_COPY);
         };
     }
 }
