@@ -53,6 +53,9 @@ public final class Changes {
     private final List<Path> unlisted = new ArrayList<>();
 
     private final DataOutputStream out;
+    /** Whether the hints may be used and have not been read yet. Reading them can take longer than the whole scan. */
+    private boolean hintsPending;
+
     private Optional<Map<Path, Set<Path>>> hinted = Optional.empty();
     /** The paths from the hints whose hard links are all known and included in the hints. */
     private Set<Path> resolved = Set.of();
@@ -99,14 +102,20 @@ public final class Changes {
                 // The path was not saved, because it was not going to change.
                 return changes;
             }
-            if (useHints && wanted.isDirectory() && found.isDirectory()) {
-                changes.hinted = changes.hintsByDirectory();
-            }
-            changes.visit(selection.scope(), wanted, found, changes.hinted.isPresent());
+            changes.hintsPending = useHints && wanted.isDirectory() && found.isDirectory();
+            changes.visit(selection.scope(), wanted, found, changes.hintsPending);
             return changes;
         } catch (DirectoryIteratorException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    private boolean readHints() throws IOException, HostException {
+        if (hintsPending) {
+            hintsPending = false;
+            hinted = hintsByDirectory();
+        }
+        return hinted.isPresent();
     }
 
     private Optional<Map<Path, Set<Path>>> hintsByDirectory() throws IOException, HostException {
@@ -192,7 +201,7 @@ public final class Changes {
 
     private void visitChildren(Path directory, Inode wanted, Inode found, boolean unmoved)
             throws IOException, HostException {
-        if (unmoved && wanted.equals(found)) {
+        if (unmoved && wanted.equals(found) && readHints()) {
             for (Path child : hinted.orElseThrow().getOrDefault(directory, Set.of())) {
                 visit(child, child(selection.source(), wanted, child), child(selection.target(), found, child), true);
             }
@@ -237,7 +246,7 @@ public final class Changes {
         listDirectories();
         list(new Change(path, wanted.exists(), found.exists(), relink));
         if (relink) {
-            unresolvedLinks |= !resolved.contains(path);
+            unresolvedLinks |= !readHints() || !resolved.contains(path);
             Stream.of(wanted, found).filter(Inode::isLinked).forEach(inode -> linked.set(bucket(inode)));
         }
         List<String> names = wanted.exists() ? writtenNames : deletedNames;
