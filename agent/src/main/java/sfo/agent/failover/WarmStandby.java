@@ -1,9 +1,9 @@
 package sfo.agent.failover;
 
-import java.util.concurrent.RejectedExecutionException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.protocol.plan.Resource;
@@ -52,7 +52,10 @@ public final class WarmStandby {
             return false; // The agent is stopping, which ends all that it has prepared.
         }
         retryAt = System.nanoTime() + RETRY.toNanos();
-        log.info("cannot prepare a start of group {}, so a failover may take longer: {}", group, FailoverSaga.cause(error));
+        log.info(
+                "cannot prepare a start of group {}, so a failover may take longer: {}",
+                group,
+                FailoverSaga.cause(error));
         return false;
     }
 }

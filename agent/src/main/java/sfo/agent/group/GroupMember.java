@@ -1,7 +1,5 @@
 package sfo.agent.group;
 
-import sfo.agent.rules.member.serving.StandbyRules;
-import sfo.agent.failover.WarmStandby;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -26,6 +24,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import sfo.agent.failover.FailoverSaga.Told;
 import sfo.agent.failover.Retry;
+import sfo.agent.failover.WarmStandby;
 import sfo.agent.group.isolation.IsolationKeeper;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.group.GroupRules;
@@ -44,6 +43,7 @@ import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.member.replication.Assignment;
 import sfo.agent.rules.member.replication.BackingAuthority;
+import sfo.agent.rules.member.serving.StandbyRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.saga.SagaState;
 import sfo.agent.rules.saga.SagaViews;
@@ -204,7 +204,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
             case MirrorWanted c ->
                 on(state, new Input.MirrorRequest(operators.asks(c.reply()), c.volume(), c.wanted()));
             case SagaTold c -> sagaTold(state, c.news());
-            case KeepWarm _ -> Effect().none().thenRun(s -> StandbyRules.toPrepare(me, s).ifPresent(standby::follow));
+            case KeepWarm _ ->
+                Effect().none().thenRun(s -> StandbyRules.toPrepare(me, s).ifPresent(standby::follow));
             case ShowSaga c ->
                 show(c.saga(), saga -> c.reply().complete(saga.history().rows(saga)));
             case ShowCheckpoint c -> show(c.saga(), saga -> c.reply().complete(SagaViews.checkpoint(saga)));

@@ -1,6 +1,5 @@
 package sfo.agent.lab;
 
-import sfo.ops.network.prepared.PreparedNamespace;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -20,6 +19,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.prepared.PreparedNamespace;
 import sfo.protocol.json.Json;
 
 /** Dumps the state of a host using the host's own tools, and compares two dumps item by item. */

@@ -1,11 +1,11 @@
 package sfo.it.kernel;
 
-import java.util.Set;
-import java.util.HashSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.Node;
@@ -160,7 +160,8 @@ class DrbdModelIT extends Scenario {
                             now -> now.equals(expected) || System.nanoTime() - deadline > 0))
                     .as("%s after %s", member, step)
                     .isEqualTo(expected);
-            Wait.until("/proc/drbd agrees with drbdsetup after " + step, () -> readings(member), both -> both.size() == 1);
+            Wait.until(
+                    "/proc/drbd agrees with drbdsetup after " + step, () -> readings(member), both -> both.size() == 1);
         }
     }
 

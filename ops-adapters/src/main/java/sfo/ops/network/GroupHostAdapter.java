@@ -1,6 +1,5 @@
 package sfo.ops.network;
 
-import sfo.ops.network.prepared.PreparedNamespace;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -10,6 +9,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.network.bridge.BridgeSinks;
+import sfo.ops.network.prepared.PreparedNamespace;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.GroupHost;
 

@@ -556,7 +556,8 @@ public final class GroupServers {
      * and the host does not propagate mounts.
      */
     public List<Path> hiddenFrom(Server server, List<Path> folders) throws HostException {
-        return hiddenFrom(processes(server).stream().findFirst().map(process -> Path.of("/proc/" + process.pid())), folders);
+        return hiddenFrom(
+                processes(server).stream().findFirst().map(process -> Path.of("/proc/" + process.pid())), folders);
     }
 
     static List<Path> hiddenFrom(Optional<Path> process, List<Path> folders) {

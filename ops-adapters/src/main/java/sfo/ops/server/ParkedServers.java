@@ -63,7 +63,8 @@ public final class ParkedServers {
         }
         // The namespace has no address yet. A group without an IPv4 address may therefore need a new start.
         Inputs inputs = inputs(recipe, OwnName.replacements(true));
-        if (isParked(server, inputs, namespace.get()) || !servers.processes(server).isEmpty()) {
+        if (isParked(server, inputs, namespace.get())
+                || !servers.processes(server).isEmpty()) {
             return;
         }
         // A rollback ends the scripts with their namespace, which is no failure.
@@ -87,7 +88,8 @@ public final class ParkedServers {
         if (!parked.containsKey(server)
                 || !Files.exists(namespace)
                 || !isParked(server, inputs(recipe, OwnName.replacements(server.group())), namespace)
-                || !GroupServers.hiddenFrom(GroupServers.main(server), recipe.keep()).isEmpty()) {
+                || !GroupServers.hiddenFrom(GroupServers.main(server), recipe.keep())
+                        .isEmpty()) {
             discard(server, call);
             stop.run(call);
         }

@@ -1,6 +1,5 @@
 package sfo.ops.share.nfs;
 
-import sfo.protocol.model.ShellWord;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +14,7 @@ import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.RunFiles;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ShellWord;
 
 /** The grace period of a group's NFS server. The code in {@code src/main/c/nfs} runs it, without the agent (ADR 0014). */
 public final class NfsGrace {

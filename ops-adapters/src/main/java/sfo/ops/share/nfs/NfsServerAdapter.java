@@ -1,8 +1,5 @@
 package sfo.ops.share.nfs;
 
-import java.util.stream.Stream;
-import sfo.ops.server.ParkedServers.Recipe;
-import sfo.ops.server.ParkedServers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +11,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -25,6 +23,8 @@ import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.ParkedServers;
+import sfo.ops.server.ParkedServers.Recipe;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ServerConfig;
@@ -307,8 +307,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 server, call, wait -> servers.await(server, () -> "reload its exports", reloaded, wait));
     }
 
-    private Call start(NfsServer resource, Server server, ServerConfig wanted, Call call)
-            throws HostException {
+    private Call start(NfsServer resource, Server server, ServerConfig wanted, Call call) throws HostException {
         String config = wanted.text();
         PortMapper.require();
         Libraries libraries = wanted.options().libraries();

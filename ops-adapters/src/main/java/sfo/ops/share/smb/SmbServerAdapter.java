@@ -1,7 +1,5 @@
 package sfo.ops.share.smb;
 
-import sfo.ops.server.ParkedServers.Recipe;
-import sfo.ops.server.ParkedServers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +17,8 @@ import sfo.ops.exec.Poll;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.ParkedServers;
+import sfo.ops.server.ParkedServers.Recipe;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ServerConfig;

@@ -22,8 +22,9 @@ public final class DrbdEvents {
     private static final Pattern NODE = Pattern.compile(" peer-node-id:(\\d+)");
     private static final Pattern SPLIT_BRAIN = Pattern.compile("Split-Brain detected but unresolved");
     private static final Pattern NEW_ATTEMPT = Pattern.compile("StandAlone -> Unconnected|-> Attaching");
-    private static final Pattern STEADY = Pattern.compile("(?m)^ *(?<minor>\\d+): cs:(?<connection>Connected|WFConnection|StandAlone)"
-            + " ro:(?<role>\\w+)/(?<peerRole>\\w+) ds:UpToDate/(?<peerDisk>UpToDate|Outdated|DUnknown) . r.*\\n.* oos:(?<kibibytes>\\d+)$");
+    private static final Pattern STEADY = Pattern.compile(
+            "(?m)^ *(?<minor>\\d+): cs:(?<connection>Connected|WFConnection|StandAlone)"
+                    + " ro:(?<role>\\w+)/(?<peerRole>\\w+) ds:UpToDate/(?<peerDisk>UpToDate|Outdated|DUnknown) . r.*\\n.* oos:(?<kibibytes>\\d+)$");
 
     private DrbdEvents() {}
 

@@ -1,6 +1,5 @@
 package sfo.ops.volume.drbd.kernel;
 
-import sfo.ops.exec.ProcFs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +13,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.state.Evidence;
