@@ -19,7 +19,7 @@ public final class NfsGroupCache {
         for (Server server : servers.all("nfs")) {
             if (RunFiles.read(server.file("ganesha.conf")).contains("Manage_Gids")
                     && servers.programs(server).containsKey("ganesha.nfsd")) {
-                exec.need(call, NfsServerAdapter.dbusSend(server, "admin", "admin.purge_gids"), "");
+                exec.need(call, NfsServerAdapter.dbusSend(server, "admin", "admin.purge_gids", call), "");
             }
         }
     }

@@ -53,6 +53,9 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
      */
     private static final Duration GRACE = Duration.ofMillis(100);
 
+    /** A later reply makes the server count as broken, so this is no shorter than the health probes' patience. */
+    private static final Duration LONGEST_REPLY = Duration.ofSeconds(6);
+
     private static final String CONF = "ganesha.conf";
     /**
      * The configuration that the running server has loaded; differs from {@link #CONF} only while a change is under
@@ -336,7 +339,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     }
 
     private Exec.Output showExports(Server server, Call call) throws HostException {
-        Exec.Output reply = exec.run(call, dbusSend(server, "ExportMgr", "exportmgr.ShowExports"), "");
+        Exec.Output reply = exec.run(call, dbusSend(server, "ExportMgr", "exportmgr.ShowExports", call), "");
         if (reply.ok() && !reply.out().startsWith("method return")) {
             throw new HostException("dbus-send printed no reply from the NFS server of " + server.group() + ": "
                     + reply.out().strip());
@@ -345,12 +348,13 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     }
 
     /** The command that calls a method of Ganesha over its private D-Bus. */
-    static List<String> dbusSend(Server server, String object, String method) {
+    static List<String> dbusSend(Server server, String object, String method, Call call) {
+        long millis = Math.clamp(call.left().toMillis() / 2, 1, LONGEST_REPLY.toMillis());
         return List.of(
                 "dbus-send",
                 "--bus=unix:path=" + server.file("dbus.sock"),
                 "--print-reply",
-                "--reply-timeout=2000",
+                "--reply-timeout=" + millis,
                 "--dest=org.ganesha.nfsd",
                 "/org/ganesha/nfsd/" + object,
                 "org.ganesha.nfsd." + method);

@@ -26,6 +26,7 @@ import sfo.ops.api.AdapterContract;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.server.GroupServers;
 import sfo.ops.server.TestServers;
 import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ServerHost;
@@ -78,6 +79,19 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         assertThat(dir.resolve("vol/one/new")).hasContent("written by a client");
         assertThat(host.client("nfs-cp", local.toString(), url("look/new", 3)).ok())
                 .isFalse();
+    }
+
+    @Test
+    void aServerThatStallsBrieflyIsNotBroken() throws Exception {
+        NfsServer server = host.nfsServer(nfs("one", 1, "one"));
+        adapter("a").apply(server, call());
+        GroupServers servers = host.servers("a");
+        long ganesha = servers.process(servers.server(host.group, "nfs"), "ganesha.nfsd")
+                .orElseThrow()
+                .pid();
+        run("kill", "-STOP", ganesha);
+        spawn("sh", "-c", "sleep 4; kill -CONT $0", ganesha);
+        assertThat(holds(adapter("a"), server)).isTrue();
     }
 
     @Test
