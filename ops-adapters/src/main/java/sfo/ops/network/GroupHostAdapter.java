@@ -63,7 +63,9 @@ record GroupHostAdapter(Ip ip, Announcer announcer, HostLink hostLink, Needs nee
     @Override
     public void apply(GroupHost resource, Call call) throws HostException {
         Namespace host = Namespace.of(resource.group());
-        if (!host.isThere() && PreparedNamespace.adopt(ip.exec(), resource.group(), host.toString(), call)) {
+        if (!host.isThere()
+                && PreparedNamespace.adopt(ip.exec(), resource.group(), host.toString(), call)
+                && host.isSound()) {
             return;
         }
         if (host.isThere() && !host.isSound()) {

@@ -334,7 +334,7 @@ public final class GroupServers {
                 .orElse(Instant.MAX);
     }
 
-    private static List<ProcessHandle> found(Server server) throws HostException {
+    static List<ProcessHandle> found(Server server) throws HostException {
         Map<Path, Boolean> views = new HashMap<>();
         views.put(ProcFs.target(Path.of("/proc/self/ns/mnt")), false);
         return ProcFs.processes(process -> isOf(server, process, views));

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Io;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.libc.Libc;
 import sfo.ops.network.prepared.PreparedNamespace;
 import sfo.ops.server.GroupServers.Server;
@@ -34,8 +35,13 @@ public final class ParkedServers {
      * @param settings the values that decide the command and the libraries
      * @param keep see {@link GroupServers#start}
      * @param installed the programs and directories that the scripts read or copy
+     * @param helpers the daemons that the scripts start before the gate
      */
-    public record Recipe(List<?> settings, List<Path> keep, List<Path> installed) {}
+    public record Recipe(List<?> settings, List<Path> keep, List<Path> installed, List<String> helpers) {
+        public Recipe(List<?> settings, List<Path> keep, List<Path> installed) {
+            this(settings, keep, installed, List.of());
+        }
+    }
 
     /** Writes the files that the scripts need before the gate, and returns the command. */
     @FunctionalInterface
@@ -125,7 +131,16 @@ public final class ParkedServers {
                 && !GroupServers.hasExited(server)
                 && GroupServers.main(server)
                         .filter(process -> isSame(process.resolve("ns/net"), namespace))
-                        .isPresent();
+                        .isPresent()
+                && runsAll(server, inputs.recipe().helpers());
+    }
+
+    private static boolean runsAll(Server server, List<String> programs) throws HostException {
+        return programs.isEmpty()
+                || GroupServers.found(server).stream()
+                        .flatMap(process -> ProcFs.attribute(Path.of("/proc/" + process.pid() + "/comm")).stream())
+                        .toList()
+                        .containsAll(programs);
     }
 
     private static boolean isSame(Path one, Path other) {

@@ -31,8 +31,11 @@ case $version in
 *) export SFO_NFS_UNKNOWN_VERSION=1 ;;
 esac
 if [ $# = 2 ]; then
-    unshare --mount --propagation unchanged /bin/sh "$1/status-monitor.sh" "$1" ||
+    unshare --mount --propagation unchanged /bin/sh "$1/status-monitor.sh" "$1" || {
+        # Before the gate has opened, a new start can try again.
+        [ ! -e "$1/gate" ] || exit 1
         printf 'rpc.statd did not start; see %s' "$1/output.log" >"$1/no-monitor"
+    }
 fi
 # shellcheck source=/dev/null
 . "$1/gate.sh"

@@ -14,6 +14,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.HostException;
@@ -86,7 +88,7 @@ class ParkedServersOnHostTest extends Sandbox {
         abstract R resource(boolean unmodified);
 
         /** Returns the main process when it has reached the gate. */
-        private long park() throws HostException {
+        long park() throws HostException {
             atEnd(() -> adapter.discard(resource(false), call()));
             adapter.prepare(resource(false), call());
             long main = mainProcess(server);
@@ -95,7 +97,7 @@ class ParkedServersOnHostTest extends Sandbox {
             return main;
         }
 
-        private long serve(boolean unmodified) throws HostException {
+        long serve(boolean unmodified) throws HostException {
             takeOver();
             adapter.apply(resource(unmodified), call());
             assertThat(holds(adapter, resource(unmodified))).isTrue();
@@ -167,6 +169,17 @@ class ParkedServersOnHostTest extends Sandbox {
     class OfNfs extends Contract<NfsServer> {
         OfNfs() {
             super("nfs", new NfsServerAdapter(EXEC, servers));
+        }
+
+        @ParameterizedTest
+        @ValueSource(strings = {"^rpcbind", "^dbus-daemon", "status-monitor.sh"})
+        void aHelperThatWasKilledGetsANewStart(String helper) throws HostException {
+            long parked = park();
+            run("pkill", "-KILL", "--ns", parked, "--nslist", "net", "-f", helper);
+            until(() -> !attempt("pgrep", "--ns", parked, "--nslist", "net", "-f", helper)
+                    .ok());
+            until(() -> helper.startsWith("^") || !runs(parked));
+            assertThat(serve(false)).isNotEqualTo(parked);
         }
 
         @Override

@@ -19,7 +19,8 @@ public final class PreparedNamespace {
     /** The name of the process that keeps the namespace alive. */
     public static final String HOLDER = "sfo-prepared";
 
-    private static final String SCRIPT = "printf " + HOLDER + " >/proc/$$/comm; ip link set dev lo up; echo; read -r _";
+    private static final String SCRIPT =
+            "printf " + HOLDER + " >/proc/$$/comm; ip link set dev lo up >&2; echo; read -r _";
 
     /** By group. It is static because the names of namespaces also belong to the whole host. */
     private static final Map<String, Process> HOLDERS = new ConcurrentHashMap<>();
@@ -34,6 +35,7 @@ public final class PreparedNamespace {
         var ready = new AtomicBoolean();
         Process holder = exec.follow(List.of("unshare", "--net", "/bin/sh", "-ec", SCRIPT), _ -> ready.set(true));
         if (!Poll.QUICKLY.within(call, () -> ready.get() || !holder.isAlive()) || !ready.get()) {
+            holder.descendants().forEach(ProcessHandle::destroyForcibly);
             holder.destroyForcibly();
             throw new HostException("cannot create a network namespace; try: unshare --net ip link set dev lo up");
         }

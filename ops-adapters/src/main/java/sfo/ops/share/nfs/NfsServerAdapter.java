@@ -171,7 +171,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 ShareDirectories.visible(resource.state(), resource.mounts()),
                 Stream.of("ganesha.nfsd", "rpcbind", "dbus-daemon", StatusMonitor.PROGRAM)
                         .flatMap(program -> Exec.find(program).stream())
-                        .toList());
+                        .toList(),
+                List.of("rpcbind", "dbus-daemon"));
     }
 
     /** Writes the files that need no volume, and returns the server's command. */
