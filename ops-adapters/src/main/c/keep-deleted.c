@@ -80,6 +80,11 @@ int smb_vfs_call_unlinkat(long a, long b, long c, long d, long e, long f, long g
     int error = obstacle;
     obstacle = 0;
     if (!error || !is_recycle_module(__builtin_return_address(0))) return REAL(smb_vfs_call_unlinkat)(a, b, c, d, e, f, g);
+    /* The fruit module deletes each file's resource fork first, and expects this error if there is none. */
+    if (error == ENOENT) {
+        errno = ENOENT;
+        return -1;
+    }
     fprintf(stderr, "simple-failover: refusing to delete a file that cannot be moved to the recycle bin: %s\n", strerror(error));
     errno = error == ENOSPC || error == EDQUOT ? error : EACCES;
     return -1;
