@@ -3,26 +3,21 @@ package sfo.agent.failover;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.saga.Planner;
 import sfo.ops.api.Call;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
 import sfo.ops.api.StartChecks;
-import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 import sfo.protocol.plan.Resource;
-import sfo.protocol.plan.Step;
 
 /** Asks the host, before a planned operation stops anything, whether the group's resources would start again. */
 public final class StartPreflight {
@@ -104,15 +99,7 @@ public final class StartPreflight {
     }
 
     private static List<Resource> resources(Host host, GroupDefinition group, String self) {
-        Map<String, String> mounts = group.volumes().stream()
-                .collect(Collectors.toMap(
-                        Volume::name,
-                        volume -> host.mountPoint(group.name(), volume.name()).toString()));
-        return Planner.plan(new Planner.Input(
-                        group, self, self, Claim.NONE, mounts, List.of(), List.of(), Optional.empty()))
-                .steps()
-                .stream()
-                .map(Step::resource)
-                .toList();
+        return Planner.resources(
+                group, self, volume -> host.mountPoint(group.name(), volume).toString());
     }
 }

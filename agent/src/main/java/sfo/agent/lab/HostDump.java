@@ -99,8 +99,10 @@ public final class HostDump {
         }
     }
 
-    /** The names of long-running processes. The agent's short-lived commands are left out, and so is what a standby
-     * prepares, which comes and goes by itself. */
+    /**
+     * The names of long-running processes. The agent's short-lived commands are left out. So are the processes that a
+     * standby prepares, because they start and end independently of any operation.
+     */
     private static Collection<String> processes(Sandbox host) throws IOException {
         Map<Integer, Running> all = new HashMap<>();
         for (String line : host.need(List.of("ps", "-e", "-o", "pid=,ppid=,etimes=,netns=,comm="), "")

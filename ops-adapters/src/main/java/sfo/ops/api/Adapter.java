@@ -27,8 +27,8 @@ public interface Adapter<R extends Resource> {
 
     /**
      * Runs the calculations of {@link #apply} without touching the host, so that their code is loaded and compiled
-     * before clients wait for it. Called while a failover is waiting to start, which the adapter may also note. Does nothing
-     * by default.
+     * before clients wait for it. Called while a failover is waiting to start. The DRBD engine also uses the call to
+     * learn that a promotion is near. Does nothing by default.
      */
     default void warmUp(R resource) throws HostException {}
 

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.readiness.MixedShares;
 import sfo.protocol.model.Claim;
@@ -126,6 +127,15 @@ public final class Planner {
             steps.add(new Step("services.auto", Phase.SERVICES, services, mounted, 10_000, false));
         }
         return new Plan(group, in.appliance(), in.from(), steps);
+    }
+
+    /** The resources with which this appliance would serve the group, without a claim. */
+    public static List<Resource> resources(GroupDefinition group, String appliance, UnaryOperator<String> mountPoints) {
+        Map<String, String> mounts =
+                group.volumes().stream().map(Volume::name).collect(Collectors.toMap(name -> name, mountPoints));
+        Input input =
+                new Input(group, appliance, appliance, Claim.NONE, mounts, List.of(), List.of(), Optional.empty());
+        return plan(input).steps().stream().map(Step::resource).toList();
     }
 
     /**

@@ -6,10 +6,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
+import sfo.ops.exec.ToolOutput;
 
 /**
  * A network namespace with nothing but its loopback interface, which can become a group's. It has no name. A child process
@@ -56,9 +58,18 @@ public final class PreparedNamespace {
             return false;
         }
         try {
-            return holder.isAlive()
-                    && exec.run(call, "ip", "netns", "attach", name, Long.toString(holder.pid()))
-                            .ok();
+            if (!holder.isAlive()) {
+                return false;
+            }
+            Exec.Output attached = exec.run(call, "ip", "netns", "attach", name, Long.toString(holder.pid()));
+            if (!attached.ok()) {
+                LoggerFactory.getLogger(PreparedNamespace.class)
+                        .warn(
+                                "Cannot use the prepared network namespace of group {}: {}",
+                                group,
+                                ToolOutput.summary(attached.err()));
+            }
+            return attached.ok();
         } finally {
             holder.destroy();
         }

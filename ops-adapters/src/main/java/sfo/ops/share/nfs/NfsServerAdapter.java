@@ -53,7 +53,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
      */
     private static final Duration GRACE = Duration.ofMillis(100);
 
-    /** A later reply makes the server count as broken, so this is no shorter than the health probes' patience. */
+    /** The server counts as broken after this time without a reply. The health probes use the same timeout. */
     private static final Duration LONGEST_REPLY = Duration.ofSeconds(6);
 
     private static final String CONF = "ganesha.conf";

@@ -1,25 +1,20 @@
 package sfo.agent.rules.member.serving;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.saga.Planner;
-import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
-import sfo.protocol.plan.Step;
 
 /** Decides what a member prepares for a later start of its group. */
 public final class StandbyRules {
     private StandbyRules() {}
 
     /**
-     * The resources to keep prepared, in their order. Empty during an operation, whose steps may be about to use what was
-     * prepared.
+     * The resources to keep prepared, in their order. There is no list during an operation, because its steps may be about
+     * to use what was prepared.
      */
     public static Optional<List<Resource>> toPrepare(Member me, GroupState journal) {
         if (journal.openOperation().isPresent()) {
@@ -36,12 +31,7 @@ public final class StandbyRules {
 
     /** The failover interface is left out, because it would keep an administrator from adding its NIC to a bridge or bond. */
     private static List<Resource> resources(Member me, GroupDefinition group) {
-        Map<String, String> mounts = group.volumes().stream()
-                .collect(Collectors.toMap(Volume::name, volume -> me.mounts().of(me.group(), volume.name())));
-        var input = new Planner.Input(
-                group, me.self(), me.self(), Claim.NONE, mounts, List.of(), List.of(), Optional.empty());
-        return Planner.plan(input).steps().stream()
-                .map(Step::resource)
+        return Planner.resources(group, me.self(), volume -> me.mounts().of(me.group(), volume)).stream()
                 .filter(resource -> resource instanceof Resource.GroupHost || resource.isServer())
                 .toList();
     }
