@@ -170,7 +170,8 @@ public final class GroupServers {
         } else {
             exec.daemon(argv, Map.of(), log);
         }
-        STARTING.within(Call.within(START), () -> Files.exists(server.file(BEGUN)));
+        // The shell creates the file before it writes the ID.
+        STARTING.within(Call.within(START), () -> main(server).isPresent());
     }
 
     /** Wraps a command to run in the group's network namespace and a private mount namespace; see {@link #start}. */
