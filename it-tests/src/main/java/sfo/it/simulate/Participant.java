@@ -330,6 +330,11 @@ final class Participant {
         return stored.abstains();
     }
 
+    /** The rest of the pause after a failed resume. */
+    long millisUntilRetry() {
+        return Math.max(0, node.millisUntil(memory.resume().retryAt()));
+    }
+
     boolean needsOperator() {
         return waits().isPresent();
     }

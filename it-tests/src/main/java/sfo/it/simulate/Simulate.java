@@ -101,7 +101,7 @@ public final class Simulate implements Callable<Integer> {
             // Print the summary both before and after minimising, which takes a while and produces long output.
             System.out.println(summary);
             print(Simulation.shrink(rules, failed.get()));
-            System.out.println(summary);
+            System.out.println("failed: " + summary);
             return 1;
         }
         System.out.printf(

@@ -272,9 +272,15 @@ final class Simulation {
     /** Repairs every fault after {@code last} milliseconds, and checks that the groups settle. */
     private static void settle(World world, long last) {
         world.later(last + 1_000, () -> heal(world));
-        long end = world.now() + last + SETTLE_LIMIT;
         long settledSince = world.now() + last + 1_000;
+        long end = world.now() + last + SETTLE_LIMIT;
         world.runUntil(settledSince);
+        // No agent is told of a repair, so the time counts from the next attempt to resume.
+        end += world.groups.stream()
+                .flatMap(Group::participants)
+                .mapToLong(Participant::millisUntilRetry)
+                .max()
+                .orElse(0);
         while (world.now() < Math.max(end, world.crashRepairedAt + SETTLE_LIMIT)
                 && world.now() - settledSince < STABLE_FOR) {
             world.runUntil(world.now() + 1_000);
