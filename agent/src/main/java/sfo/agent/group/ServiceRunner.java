@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +31,7 @@ import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 
 /** Runs jobs. A run may take days, so each gets its own thread and cannot starve a failover. */
-record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock clock) {
+record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock clock, Consumer<String> progress) {
     private static final Logger log = LoggerFactory.getLogger(Services.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration RUN_TIMEOUT = Duration.ofHours(24);
@@ -55,6 +56,10 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
      * @param trouble the error, if {@code history} is empty
      */
     record Read(Optional<ServiceHistory> history, boolean allowed, String trouble) {}
+
+    ServiceRunner reportingTo(Consumer<String> listener) {
+        return new ServiceRunner(host, sides, self, clock, listener);
+    }
 
     /** Ends any commands left running by a previous agent, and reads the history. The returned stage never fails. */
     CompletionStage<Read> history(String group, AutoService service) {
@@ -139,10 +144,7 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
                 case SYNC -> {
                     Copied copied = Destination.parse(service.destination()).isStream()
                             ? send(definition, service, run.started())
-                            : host.syncRestorable(
-                                    definition,
-                                    service,
-                                    Call.within(RSYNC_TIMEOUT).whileProgressing());
+                            : host.syncRestorable(definition, service, call(RSYNC_TIMEOUT));
                     if (!copied.whole()) {
                         throw new HostException("the new state can be restored, but is incomplete: " + copied.summary()
                                 + ". Restore, rename or delete the files that were left out");
@@ -176,8 +178,12 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
                 run.appliance(), run.started(), Optional.of(clock.instant()), outcome, Failures.message(e), "", code);
     }
 
-    private static Call runCall() {
-        return Call.within(RUN_TIMEOUT).whileProgressing();
+    private Call runCall() {
+        return call(RUN_TIMEOUT);
+    }
+
+    private Call call(Duration limit) {
+        return Call.within(limit).whileProgressing().reportingTo(progress);
     }
 
     private String snap(String group, AutoService service, Instant at) throws HostException {
@@ -272,7 +278,8 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
         int stayed = 0;
         long bytes = 0;
         while (true) {
-            Call call = runCall();
+            String before = files + " files moved; ";
+            Call call = runCall().reportingTo(text -> progress.accept(before + text));
             List<Seen> found = host.candidates(
                     group,
                     service,
@@ -283,6 +290,7 @@ record ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock
             files += moved.moved();
             bytes += moved.bytes();
             stayed += moved.changed();
+            progress.accept(files + " files moved");
             if (found.size() < BATCH || moved.moved() == 0) {
                 return files + " files moved, " + bytes + " bytes"
                         + (stayed == 0

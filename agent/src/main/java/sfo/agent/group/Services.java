@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import sfo.agent.rules.definition.AutoRules;
 import sfo.agent.rules.definition.Timetable;
@@ -55,7 +56,8 @@ public final class Services extends AbstractBehavior<Services.Command> {
     record Serving(String group, Optional<GroupDefinition> definition) implements Command {}
 
     /** Runs a service now, and replies when the run has ended. */
-    public record RunNow(String group, String name, CompletableFuture<Answer> reply) implements Command {}
+    public record RunNow(String group, String name, Consumer<String> progress, CompletableFuture<Answer> reply)
+            implements Command {}
 
     /** @param wrong the services' problems, by group */
     public record Shown(List<ServiceView> services, Map<String, List<Reason>> wrong) {
@@ -68,6 +70,8 @@ public final class Services extends AbstractBehavior<Services.Command> {
 
     /** @param taken true if this appliance has lost the right to run the service */
     private record Ended(Key key, AutoService service, ServiceHistory history, boolean taken) implements Command {}
+
+    private record Progressed(Key key, AutoService service, String text) implements Command {}
 
     private record Load(Key key, AutoService service) implements Command {}
 
@@ -102,7 +106,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
     private final TimerScheduler<Command> timers;
     private final Map<String, GroupDefinition> groups = new HashMap<>();
     private final Map<Key, Known> known = new LinkedHashMap<>();
-    private final Map<Key, CompletableFuture<Answer>> waiting = new HashMap<>();
+    private final Map<Key, RunNow> waiting = new HashMap<>();
 
     /**
      * @param peers the other appliances, which can be a service's destination
@@ -116,7 +120,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
             ReplicaComparer sides,
             Clock clock) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Services(
-                self, peers, isSilent, new ServiceRunner(host, sides, self, clock), clock, context, timers)));
+                self, peers, isSilent, new ServiceRunner(host, sides, self, clock, _ -> {}), clock, context, timers)));
     }
 
     private Services(
@@ -149,6 +153,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
                     loaded(c.loaded());
                     return runNow(c.run());
                 })
+                .onMessage(Progressed.class, this::progressed)
                 .onMessage(Ended.class, this::ended)
                 .onMessage(Show.class, this::show)
                 .build();
@@ -261,7 +266,8 @@ public final class Services extends AbstractBehavior<Services.Command> {
                         "",
                         ServiceRun.taskOf(k.service())));
         known.put(key, Known.of(k.service(), begun, true));
-        var _ = runner.run(group, k.service(), begun)
+        var _ = runner.reportingTo(text -> self.tell(new Progressed(key, k.service(), text)))
+                .run(group, k.service(), begun)
                 .thenAccept(end -> self.tell(new Ended(key, k.service(), end.history(), end.taken())));
     }
 
@@ -304,17 +310,29 @@ public final class Services extends AbstractBehavior<Services.Command> {
                     .complete(Answer.refused(
                             "the destination is on " + unseen.get() + ", which is unreachable", List.of()));
         } else {
-            waiting.put(key, c.reply());
+            waiting.put(key, c);
             start(key, now);
         }
         return this;
     }
 
-    private Behavior<Command> ended(Ended c) {
-        CompletableFuture<Answer> reply = waiting.remove(c.key());
-        if (reply != null) {
-            reply.complete(answer(c));
+    /** Shows the progress as the text of the run. It is not stored. */
+    private Behavior<Command> progressed(Progressed c) {
+        Known now = known.get(c.key());
+        if (now != null && now.running() && now.service().equals(c.service())) {
+            ServiceHistory history = now.history().orElseThrow();
+            ServiceRun run = history.last().orElseThrow();
+            var shown = new ServiceRun(run.appliance(), run.started(), run.ended(), run.outcome(), c.text());
+            known.put(c.key(), Known.of(c.service(), history.endedBy(shown), true));
+            Optional.ofNullable(waiting.get(c.key()))
+                    .ifPresent(asked -> asked.progress().accept(c.text()));
         }
+        return this;
+    }
+
+    private Behavior<Command> ended(Ended c) {
+        Optional.ofNullable(waiting.remove(c.key()))
+                .ifPresent(asked -> asked.reply().complete(answer(c)));
         if (!isKnown(c.key(), c.service())) {
             return startDue();
         }

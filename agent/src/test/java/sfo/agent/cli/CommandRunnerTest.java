@@ -736,6 +736,18 @@ class CommandRunnerTest {
     }
 
     @Test
+    void aJobShowsItsProgressOnlyOnATerminal() {
+        agent.progress.add(new Progress("nightly", "job", "Run job nightly", "running", 0, "5 MiB read"));
+        assertThat(script.types(agent, "job run g1 nightly")).isZero();
+        assertThat(script.out.toString()).doesNotContain("MiB");
+
+        FakeConsole person = FakeConsole.person();
+        person.terminal = true;
+        person.types(agent, "job run g1 nightly");
+        assertThat(person.live).containsExactly("job       running             Run job nightly (5 MiB read)\n", "");
+    }
+
+    @Test
     void detachingLeavesTheOperationRunning() {
         CompletableFuture<Answer> open = agent.pending();
         script.gone.complete(null);

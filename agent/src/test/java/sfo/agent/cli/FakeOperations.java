@@ -356,7 +356,8 @@ public final class FakeOperations
     }
 
     @Override
-    public CompletionStage<Answer> runService(String g, String n, Requests.Operator by) {
+    public CompletionStage<Answer> runService(String g, String n, Requests.Operator by, Consumer<Progress> news) {
+        progress.forEach(news);
         return act("run service " + g + "/" + n, by);
     }
 

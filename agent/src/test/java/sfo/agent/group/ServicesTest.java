@@ -117,7 +117,7 @@ class ServicesTest {
 
     private static CompletableFuture<Answer> run(ActorRef<Services.Command> agent, String name) {
         CompletableFuture<Answer> reply = new CompletableFuture<>();
-        agent.tell(new Services.RunNow("g1", name, reply));
+        agent.tell(new Services.RunNow("g1", name, _ -> {}, reply));
         return reply.orTimeout(20, TimeUnit.SECONDS);
     }
 
@@ -151,6 +151,25 @@ class ServicesTest {
         assertThat(view(b, "due").runs()).extracting(ServiceRun::appliance).containsExactly("a");
         assertThat(view(b, "due").next()).contains(MINUTE.plus(Duration.ofDays(1)));
         assertThat(volume.did).hasSize(1);
+    }
+
+    @Test
+    void showsTheProgressOfARunWithoutStoringIt() {
+        volume.holds = service -> true;
+        ActorRef<Services.Command> a = agent("a");
+        a.tell(serving(service("s", "tank", "0 13 * * *")));
+        CompletableFuture<String> progress = new CompletableFuture<>();
+        CompletableFuture<Answer> reply = new CompletableFuture<>();
+        a.tell(new Services.RunNow("g1", "s", progress::complete, reply));
+
+        assertThat(progress).succeedsWithin(SOON).isEqualTo("5 MiB read");
+        assertThat(view(a, "s").runs()).extracting(ServiceRun::text).containsExactly("5 MiB read");
+        assertThat(volume.histories.get("s").runs())
+                .extracting(ServiceRun::text)
+                .containsExactly("");
+        volume.held.countDown();
+        assertThat(reply).succeedsWithin(SOON);
+        assertThat(view(a, "s").runs()).extracting(ServiceRun::text).isEqualTo(volume.did);
     }
 
     @Test
@@ -440,6 +459,7 @@ class ServicesTest {
         @Override
         public void snapshot(String group, AutoService service, String name, Call call) throws HostException {
             if (holds.test(service.name())) {
+                call.progress().accept("5 MiB read");
                 try {
                     held.await();
                 } catch (InterruptedException e) {

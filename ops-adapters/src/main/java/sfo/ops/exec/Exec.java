@@ -125,10 +125,12 @@ public final class Exec {
             CompletableFuture<Void> in = write(processes.get(0).getOutputStream(), stdin);
             int exit = 0;
             StringBuilder err = new StringBuilder();
+            boolean copies = processes.size() > 1 || commands.get(0).get(0).equals("rsync");
+            Runnable eachSecond = copies ? () -> reportCopy(last, call) : () -> {};
             for (Process process : processes) {
                 if (kind == CommandKind.REPAIR) {
                     process.waitFor();
-                } else if (!exitsInTime(process, watched)) {
+                } else if (!exitsInTime(process, watched, eachSecond)) {
                     throw new HostException("timed out while running " + words, new TimeoutException());
                 }
                 exit = process.exitValue() == 0 ? exit : process.exitValue();
@@ -167,9 +169,22 @@ public final class Exec {
         }
     }
 
-    static boolean exitsInTime(Process process, Call call) throws InterruptedException {
+    private static void reportCopy(Process process, Call call) {
+        long mebibytes = IoCounters.mostConsumedInTree(process) >> 20;
+        if (mebibytes > 0) {
+            call.progress().accept(mebibytes + " MiB read");
+        }
+    }
+
+    static boolean exitsInTime(Process process, Call call, Runnable eachSecond) throws InterruptedException {
         Call watched = call.watchesProgress() ? call.whileProgressing(() -> IoCounters.ofTree(process)) : call;
-        return watched.watch().await(nanos -> process.waitFor(nanos, TimeUnit.NANOSECONDS));
+        return watched.watch().await(nanos -> {
+            if (process.waitFor(Math.min(nanos, TimeUnit.SECONDS.toNanos(1)), TimeUnit.NANOSECONDS)) {
+                return true;
+            }
+            eachSecond.run();
+            return false;
+        });
     }
 
     private List<Process> start(List<List<String>> commands, String tag, String run, CommandKind kind)

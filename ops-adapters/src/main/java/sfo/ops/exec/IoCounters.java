@@ -3,6 +3,7 @@ package sfo.ops.exec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** The kernel's counts of bytes read and written, for {@link sfo.ops.api.Call#whileProgressing}. */
@@ -44,8 +45,16 @@ public final class IoCounters {
     }
 
     static long ofTree(Process process) {
+        return tree(process).map(IoCounters::ofProcess).sum();
+    }
+
+    /** The most that one process of a tree has read. A sum would count again what they pass to each other. */
+    static long mostConsumedInTree(Process process) {
+        return tree(process).map(pid -> sum(pid, "rchar: ")).max().orElse(0);
+    }
+
+    private static LongStream tree(Process process) {
         return Stream.concat(Stream.of(process.toHandle()), process.descendants())
-                .mapToLong(each -> ofProcess(each.pid()))
-                .sum();
+                .mapToLong(ProcessHandle::pid);
     }
 }

@@ -48,7 +48,7 @@ public final class Streaming implements AutoCloseable {
     public void end(Call call) throws HostException {
         endInput();
         try {
-            if (!Exec.exitsInTime(process, call)) {
+            if (!Exec.exitsInTime(process, call, () -> {})) {
                 throw new HostException("timed out while running " + commandLine);
             }
             if (process.exitValue() != 0) {

@@ -429,8 +429,11 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
             requireNoRestore(catalog);
             try {
                 long began = System.nanoTime();
-                progress.accept(new Progress(fetching.snapshot(), "fetch", "Fetch " + source, "running", 0, ""));
-                FetchedFiles.download(exec, catalog, fetching.snapshot(), fetch, lock(catalog), call);
+                Consumer<String> running = detail -> progress.accept(
+                        new Progress(fetching.snapshot(), "fetch", "Fetch " + source, "running", 0, detail));
+                running.accept("");
+                FetchedFiles.download(
+                        exec, catalog, fetching.snapshot(), fetch, lock(catalog), call.reportingTo(running));
                 progress.accept(new Progress(
                         fetching.snapshot(),
                         "fetch",

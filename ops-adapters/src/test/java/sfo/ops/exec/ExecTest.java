@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static sfo.ops.Sandbox.call;
 import static sfo.ops.Sandbox.until;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -64,6 +66,22 @@ class ExecTest {
     void commandsAreStartedWithoutTheJdksHelper() throws HostException {
         assertThat(new Exec().run(call(), "true").ok()).isTrue();
         assertThat(System.getProperty("jdk.lang.Process.launchMechanism")).isIn("VFORK", "FORK");
+    }
+
+    @Test
+    void reportsWhatAPipelineHasPassedOn() throws HostException {
+        File reported = folder.resolve("reported").toFile();
+        List<String> reports = new ArrayList<>();
+        Call call = call().reportingTo(text -> {
+            reports.add(text);
+            assertThat(!text.equals("3 MiB read") || reported.mkdir() || reported.exists())
+                    .isTrue();
+        });
+        String send = "head -c 3M /dev/zero; until [ -e \"$0\" ]; do sleep 0.1; done";
+        assertThat(exec.pipe(call, List.of("sh", "-c", send, reported.toString()), List.of("md5sum"))
+                        .ok())
+                .isTrue();
+        assertThat(reports).last().isEqualTo("3 MiB read");
     }
 
     @Test

@@ -578,9 +578,17 @@ public final class JobCommands extends CommandGroup {
                 return preview("Run", "");
             }
             ServiceView view = found();
-            return await(operations()
-                    .services()
-                    .runService(view.group(), view.service().name(), operator()));
+            Answer answer = session()
+                    .follow(
+                            progress -> operations()
+                                    .services()
+                                    .runService(view.group(), view.service().name(), operator(), progress),
+                            steps());
+            if (!json && session().console.terminal()) {
+                // The answer replaces the progress.
+                session().console.live("");
+            }
+            return answer;
         }
     }
 

@@ -57,6 +57,8 @@ public final class TreeScan {
     private final List<Object> devices = new ArrayList<>();
     private final SortedSet<String> unreadable = new TreeSet<>();
     private long checked = System.nanoTime();
+    private long listed;
+    private long compared;
 
     /**
      * What a scan leaves out, by escaped path.
@@ -115,6 +117,7 @@ public final class TreeScan {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(tree.at(directory))) {
             Object device = device(directory);
             for (Path file : files) {
+                listed++;
                 checkCancellation();
                 Path path = directory.resolve(file.getFileName());
                 String name = escaped(path);
@@ -193,6 +196,7 @@ public final class TreeScan {
                 Writer out = into.writer()) {
             files.forEach(entry -> {
                 checkCancellation();
+                compared += entry.path().isEmpty() ? 0 : 1;
                 Optional<String> sum = entry.metadata().isFile()
                         ? known.entry(entry.path())
                                 .filter(entry::isUnchangedSince)
@@ -276,9 +280,12 @@ public final class TreeScan {
         return changed[0];
     }
 
+    /** Also reports the progress. */
     private void checkCancellation() throws HostException {
         if (System.nanoTime() - checked > CHECK_INTERVAL.toNanos()) {
             cancellation.check();
+            call.progress()
+                    .accept(compared == 0 ? listed + " files listed" : compared + " of " + listed + " files checked");
             checked = System.nanoTime();
         }
     }

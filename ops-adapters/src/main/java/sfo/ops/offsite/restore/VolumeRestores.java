@@ -172,7 +172,8 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
             WrittenBytes written = new WrittenBytes(place.root(group.name(), volume.name()), call.progress());
             written.report();
             try {
-                fill(group, volume, copies, tagged);
+                // One figure covers all commands of the restore.
+                fill(group, volume, copies, tagged.reportingTo(_ -> {}));
             } finally {
                 written.stop();
             }

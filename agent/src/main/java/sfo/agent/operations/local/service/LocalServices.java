@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -25,6 +26,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views;
@@ -125,7 +127,7 @@ public record LocalServices(GroupsPart part, GroupAccess access, ApplianceOperat
 
     /** Runs the service even if it is disabled. */
     @Override
-    public CompletionStage<Answer> runService(String group, String name, Operator by) {
+    public CompletionStage<Answer> runService(String group, String name, Operator by, Consumer<Progress> progress) {
         return access.ifActive(group, s -> {
             try {
                 AutoRules.need(s.state().definition().orElseThrow(), name);
@@ -133,7 +135,9 @@ public record LocalServices(GroupsPart part, GroupAccess access, ApplianceOperat
                 return CompletableFuture.completedFuture(Answer.invalid(e));
             }
             CompletableFuture<Answer> reply = new CompletableFuture<>();
-            part.registry().tell(new Groups.ToServices(new Services.RunNow(group, name, reply)));
+            Consumer<String> running =
+                    detail -> progress.accept(new Progress(name, "job", "Run job " + name, "running", 0, detail));
+            part.registry().tell(new Groups.ToServices(new Services.RunNow(group, name, running, reply)));
             return reply;
         });
     }
