@@ -2,6 +2,7 @@ package sfo.agent.cli.command;
 
 import java.time.Clock;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -10,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -128,23 +128,20 @@ public final class Session {
 
     /** Runs an operation and shows its progress on this thread, so that a slow terminal never blocks the operation. */
     public Answer follow(Function<Consumer<Progress>, CompletionStage<Answer>> operation, LiveSteps steps) {
-        BlockingQueue<Progress> news = new ArrayBlockingQueue<>(PROGRESS_QUEUE_SIZE);
+        BlockingQueue<Optional<Progress>> news = new ArrayBlockingQueue<>(PROGRESS_QUEUE_SIZE);
         // A full queue drops progress updates, but never the outcome.
-        CompletableFuture<Answer> outcome = operation.apply(news::offer).toCompletableFuture();
+        CompletableFuture<Answer> outcome =
+                operation.apply(step -> news.offer(Optional.of(step))).toCompletableFuture();
         CompletableFuture<Object> end =
                 CompletableFuture.anyOf(outcome, console.gone().toCompletableFuture());
+        // This wakes the loop, which needs no waking if the queue is full.
+        var _ = end.whenComplete((_, _) -> news.offer(Optional.empty()));
         try {
             while (!end.isDone()) {
-                Progress first = news.poll(100, TimeUnit.MILLISECONDS);
-                if (first != null) {
-                    show(first, news, steps);
-                }
+                show(news.take(), news, steps);
             }
             Answer result = finished(outcome);
-            Progress last = news.poll();
-            if (last != null) {
-                show(last, news, steps);
-            }
+            show(Optional.empty(), news, steps);
             return result;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -152,11 +149,13 @@ public final class Session {
         }
     }
 
-    private static void show(Progress first, BlockingQueue<Progress> rest, LiveSteps steps) {
-        for (Progress next = first; next != null; next = rest.poll()) {
-            steps.accept(next);
+    private static void show(Optional<Progress> first, BlockingQueue<Optional<Progress>> rest, LiveSteps steps) {
+        List<Optional<Progress>> all = new ArrayList<>(List.of(first));
+        rest.drainTo(all);
+        if (all.stream().anyMatch(Optional::isPresent)) {
+            all.forEach(each -> each.ifPresent(steps::accept));
+            steps.draw();
         }
-        steps.draw();
     }
 
     private static <T> T finished(CompletableFuture<T> future) throws InterruptedException {
