@@ -44,7 +44,6 @@ public final class Programs {
         // namespaces.
         List<String> lines = new ArrayList<>(
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"));
-        lines.addAll(NATIVE_ACCESS);
         lines.addAll(List.of("-cp", "\"" + classPath().replace("\\", "\\\\") + "\""));
         return lines;
     }
@@ -98,6 +97,8 @@ public final class Programs {
         List<String> argv = new ArrayList<>();
         argv.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         argv.add("@" + options);
+        // The client's class archive is made without these, and the JVM prints errors about a difference.
+        argv.addAll(main.equals(CLIENT) ? List.of() : NATIVE_ACCESS);
         argv.addAll(more);
         argv.add(main);
         argv.addAll(words);
