@@ -191,8 +191,9 @@ public final class BtrfsVolume implements SnapshotVolume {
         }
         if (!output.ok()) {
             // Try to free the space of a partial copy. It may not exist, or the destination may be unreachable.
-            boolean removed =
-                    !childrenArrived || exec.run(call, deletion(name, to), "").ok();
+            boolean removed = !childrenArrived
+                    || output.err().contains("empty stream")
+                    || exec.run(call, deletion(name, to), "").ok();
             removed &= removeNested(name, to, call).ok();
             String message = "cannot send snapshot " + name + " to " + to.text() + ": "
                     + output.err().strip()
