@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.offsite.listing.Entry;
 import sfo.ops.path.Held;
+import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.AutoService;
@@ -217,6 +219,10 @@ public record Copying(Exec exec, Place place) {
             throws HostException {
         Destination to = Destination.parse(service.destination());
         Rsync rsync = new Rsync(exec, to, place.keepsOwners());
+        if (to.host().isEmpty() && flushesAsAWhole(Path.of(to.text()), call)) {
+            // After a crash, the next run compares what this one has sent by its content.
+            rsync.withoutFsync();
+        }
         Totals totals = new Totals(0, 0, List.of());
         for (List<String> arguments : transfers) {
             List<String> all =
@@ -239,6 +245,17 @@ public record Copying(Exec exec, Place place) {
             Rsync.runTool(exec, List.of("sync", "-f", to.text()), call);
         }
         return totals;
+    }
+
+    /** Whether one syncfs(2) makes all files below the directory durable. With FUSE and some releases of ZFS, it does not. */
+    private boolean flushesAsAWhole(Path directory, Call call) throws HostException {
+        Path real = Mounts.real(directory);
+        // The JDK would report the lowest of stacked mounts. stat calls ext4 by the names of its predecessors.
+        String type = exec.run(call, "stat", "--file-system", "--format=%T", real.toString())
+                .out()
+                .strip();
+        return Set.of("ext2/ext3", "xfs", "btrfs").contains(type)
+                && Mounts.within(real).stream().allMatch(mount -> mount.point().equals(real));
     }
 
     /**

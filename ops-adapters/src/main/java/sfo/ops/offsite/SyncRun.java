@@ -192,9 +192,11 @@ record SyncRun(
                 try {
                     if (Files.notExists(listing.file())) {
                         new RsyncCopy(sync.exec(), to()).fetch(List.of(path), scratch, call);
+                        new Listing(scratch.resolve(path)).forEach(_ -> {});
                         Files.move(scratch.resolve(path), listing.file());
                     }
-                    listing.forEach(entry -> {});
+                    // Reading to the end verifies gzip's checksum.
+                    listing.forEachPath(_ -> {});
                     listings.add(listing);
                 } catch (HostException | IOException e) {
                     cancellation.check();

@@ -100,7 +100,7 @@ final class SyncTransfer {
                         attributes),
                 began,
                 scratch("files"));
-        scan.addSums(scratch("files"), earlier, into);
+        scan.addSums(scratch("files"), earlier, into, scratch("read"));
         leaveOut(scan.unreadable(), "because of read errors");
         leaveOut(tooLong, "for a path of more than " + TreeScan.LONGEST_PATH + " bytes");
         // An excluded file keeps the version that it has at the destination.
@@ -112,7 +112,7 @@ final class SyncTransfer {
     }
 
     /**
-     * @param earlier the listings of the last complete run and of every run since
+     * @param earlier the listings of the last complete run and of every run since. The last was given to {@link #list}
      * @param options returns the options of a pass, given the suffix of the directory for what it replaces
      */
     Copying.Totals transfer(Listing files, List<Listing> earlier, Function<String, List<String>> options)
@@ -158,7 +158,8 @@ final class SyncTransfer {
     private void listSkipped(Listing files, List<Listing> earlier, Listing names) throws IOException, HostException {
         Listing changed = scratch("changed");
         try (Writer out = changed.writer()) {
-            for (Listing each : earlier) {
+            scratch("read").forEachPath(path -> out.write(path + "\t\n"));
+            for (Listing each : earlier.subList(0, earlier.size() - 1)) {
                 try (Listing.Cursor known = each.cursor()) {
                     files.forEach(entry -> {
                         if (entry.metadata().isFile()

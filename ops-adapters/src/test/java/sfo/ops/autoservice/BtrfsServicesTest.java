@@ -12,8 +12,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -21,6 +24,7 @@ import sfo.ops.offsite.Copying;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.MountedVolumes;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
@@ -76,6 +80,39 @@ class BtrfsServicesTest extends Sandbox {
                 .hasMessageContaining("0 repaired");
         host.endLeft(GROUP, scrub, call());
         Services.takeAway(host.adapter());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "mount --mkdir -t tmpfs none back/data, true", "mount -t tmpfs none back, true"})
+    void flushesEachFileUnlessOneFlushCoversTheDestination(String mounting, boolean eachFile) throws Exception {
+        Path there = mountNew("back", "btrfs", 128);
+        sh(mounting);
+        atEnd(() -> attempt("sh", "-c", "[ $1 = false ] || umount $0/data || umount $0", there, eachFile));
+        Files.writeString(mount.resolve("f"), "one");
+        List<String> commands = new CopyOnWriteArrayList<>();
+        Exec recording = new Exec(argv -> {
+            commands.add(String.join(" ", argv));
+            return argv;
+        });
+        new Copying(recording, new MountedVolumes(EXEC, (_, _) -> mount, (_, _) -> Optional.empty()))
+                .sync(GROUP, startSync(there.toString(), false), call());
+
+        assertThat(there.resolve("f")).hasContent("one");
+        assertThat(commands.toString().contains(" --fsync ")).isEqualTo(eachFile);
+        assertThat(commands.getLast().equals("sync -f " + there)).isEqualTo(!eachFile);
+    }
+
+    @Test
+    void aReadErrorBeforeTheFirstByteOfAStreamIsRecognised() throws Exception {
+        Destination to = Destination.parse("btrfs://" + mountNew("back", "btrfs", 128));
+        host.snapshot(GROUP, startSync("btrfs://" + to.text(), false), "s1", call());
+        String fail = "echo 'ERROR: send ioctl failed with -5: Input/output error' >&2; exit 1";
+        Exec failing = new Exec(argv -> argv.contains("send") ? List.of("sh", "-c", fail) : argv);
+        SnapshotVolume volume = new MountedVolumes(failing, (_, _) -> mount, (_, _) -> Optional.empty())
+                .snapshots(GROUP, "tank")
+                .orElseThrow();
+        assertThatThrownBy(() -> volume.send("s1", Optional.empty(), to, call()))
+                .isInstanceOf(SnapshotVolume.Unreadable.class);
     }
 
     @Test

@@ -6,12 +6,12 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import sfo.ops.snapshot.files.Metadata;
 import sfo.ops.snapshot.files.Tree;
 
@@ -29,15 +29,13 @@ public record Entry(String path, Metadata metadata, long size, String link, Stri
 
     private static final Pattern ESCAPED = Pattern.compile("%([0-9a-f]{2})");
     private static final Pattern LINK = Pattern.compile("[\\d-]{0,40}");
-    /** What a path between two slashes must not contain. A regular expression would take a quarter of a sync's scan. */
-    private static final List<String> LEAVING_THE_TREE = List.of("//", "/./", "/../", "%00", "%2e", "%2f");
 
     /** @throws IllegalArgumentException if the line is damaged */
     public static Entry parse(String line) {
         String[] fields = line.split("\t", -1);
         if (fields.length != 13
                 || leavesTree(fields[0])
-                || !LINK.matcher(fields[10]).matches()) {
+                || !(fields[10].isEmpty() || LINK.matcher(fields[10]).matches())) {
             throw new IllegalArgumentException("invalid entry " + line);
         }
         Map<String, String> attributes = new TreeMap<>();
@@ -65,8 +63,16 @@ public record Entry(String path, Metadata metadata, long size, String link, Stri
         }
     }
 
+    /** A regular expression would take a quarter of a sync's scan. */
     private static boolean leavesTree(String path) {
-        return !path.isEmpty() && LEAVING_THE_TREE.stream().anyMatch(("/" + path + "/")::contains);
+        if (path.isEmpty()) {
+            return false;
+        }
+        String enclosed = "/" + path + "/";
+        return enclosed.contains("//")
+                || enclosed.contains("/./")
+                || enclosed.contains("/../")
+                || (path.indexOf('%') >= 0 && Stream.of("%00", "%2e", "%2f").anyMatch(path::contains));
     }
 
     public String line() {

@@ -190,9 +190,15 @@ public final class TreeScan {
         return inode.number() + ":" + changed.getEpochSecond() + ":" + changed.getNano();
     }
 
-    /** Adds the checksums. Only the files that have changed since the earlier listing are read. */
-    public void addSums(Listing files, Listing earlier, Listing into) throws IOException, HostException {
+    /**
+     * Adds the checksums. Only the files that have changed since the earlier listing are read.
+     *
+     * @param changed receives the paths of those files
+     */
+    public void addSums(Listing files, Listing earlier, Listing into, Listing changed)
+            throws IOException, HostException {
         try (Listing.Cursor known = earlier.cursor();
+                Writer read = changed.writer();
                 Writer out = into.writer()) {
             files.forEach(entry -> {
                 checkCancellation();
@@ -202,6 +208,9 @@ public final class TreeScan {
                                 .filter(entry::isUnchangedSince)
                                 .map(Entry::sum)
                         : Optional.of("");
+                if (sum.isEmpty()) {
+                    read.write(entry.path() + "\t\n");
+                }
                 out.write(entry.withSum(
                                         sum.isPresent()
                                                 ? sum.get()
