@@ -78,7 +78,7 @@ public final class Bench implements Callable<Integer> {
             names = "--engine",
             paramLabel = "ENGINE",
             description =
-                    "for --applications, --clients and --load: builtin (default), in namespaces, or drbd, on machines")
+                    "for --applications, --clients, --load and --against: builtin (default), in namespaces, or drbd, on machines")
     private Optional<Engine> engine = Optional.empty();
 
     @Option(
@@ -147,6 +147,15 @@ public final class Bench implements Callable<Integer> {
                     "instead, and always in namespaces: the processor time of N idle groups, and their automatic failovers")
     private Optional<Integer> groups = Optional.empty();
 
+    @Option(
+            names = "--daily",
+            split = ",",
+            paramLabel = "SCALE",
+            description =
+                    "instead, and always in namespaces: commands, HTTP routes, dashboard pages and copies, with SCALE times"
+                            + " 20 shares, 25 users, 30 snapshots and 10,000 files")
+    private List<Integer> daily = List.of();
+
     @Option(names = "--journal", description = "instead, once, in namespaces: the start of an agent after 10,000 edits")
     private boolean journal;
 
@@ -188,7 +197,8 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--against",
             paramLabel = "DIR",
-            description = "instead: the demo of this checkout and of the one built in DIR, in turns; see build-release")
+            description =
+                    "instead: the takeovers of this checkout and of the one built in DIR, in turns, with --shares or one share; see build-release")
     private @Nullable Path against;
 
     @Option(
@@ -246,8 +256,8 @@ public final class Bench implements Callable<Integer> {
         if (!applications && !events.isEmpty()) {
             return Optional.of("--events: expected together with --applications");
         }
-        if (!applications && !clients && load == 0 && engine.isPresent()) {
-            return Optional.of("--engine: expected together with --applications, --clients or --load");
+        if (!applications && !clients && load == 0 && against == null && engine.isPresent()) {
+            return Optional.of("--engine: expected together with --applications, --clients, --load or --against");
         }
         if (btrfs && !clients) {
             return Optional.of("--btrfs: expected together with --clients");
@@ -275,6 +285,7 @@ public final class Bench implements Callable<Integer> {
                         disks,
                         clients,
                         largeCopy,
+                        !daily.isEmpty(),
                         journal,
                         !scale.isEmpty(),
                         automatic,
@@ -320,6 +331,10 @@ public final class Bench implements Callable<Integer> {
             clientBenchmark(bench).measure();
         } else if (largeCopy) {
             LargeCopyBenchmark.measure(bench);
+        } else if (!daily.isEmpty()) {
+            for (int factor : daily) {
+                new DailyBenchmark(bench, factor).measure();
+            }
         } else if (journal) {
             JournalBenchmark.measure(bench);
         } else if (!scale.isEmpty()) {
@@ -327,7 +342,9 @@ public final class Bench implements Callable<Integer> {
         } else if (automatic) {
             new AutomaticBenchmark(bench).powerCuts();
         } else if (against != null) {
-            DemoBenchmark.compareWith(bench, mode.name(), against);
+            var releases = new ReleaseBenchmark(bench, engine.orElse(Engine.BUILTIN), against);
+            (shares.isEmpty() ? List.of(1) : shares).forEach(releases::measure);
+            return;
         } else if (faults) {
             new AutomaticBenchmark(bench).faults();
         } else if (load > 0) {

@@ -44,7 +44,7 @@ public final class ShareBenchmark {
     public static List<RunningClient> addShares(Cluster cluster, int shares, int luns) {
         Node a = cluster.home();
         int exports = (shares + 1) / 2;
-        a.sfo.must("cdp create demo/tank --size " + (256 + luns * (LUN_MEBIBYTES + 1)) + "M");
+        cluster.createVolume("--size " + (256 + luns * (LUN_MEBIBYTES + 1)) + "M");
         a.sh("mkdir $(seq -f " + Cluster.TANK + "/data/s%g " + exports + ")");
         Path nfs = writeNumbered(cluster, "exports", exports, "/old/s# *(rw,no_root_squash)");
         Path smb = writeNumbered(

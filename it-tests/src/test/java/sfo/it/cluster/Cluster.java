@@ -95,8 +95,7 @@ public abstract class Cluster implements AutoCloseable {
                         + (spec.tiebreaker ? real().nas().options("sfo") : ""));
     }
 
-    public final void createVolumeAndShares(String options) {
-        String group = spec.groupName();
+    public final void createVolume(String options) {
         String backings = spec.diskMebibytes() == 0
                 ? ""
                 : members().stream()
@@ -104,8 +103,13 @@ public abstract class Cluster implements AutoCloseable {
                                 " --backing " + member + "=" + member.disk().device())
                         .collect(Collectors.joining());
         home().sfo
-                .must("cdp create " + group + "/tank " + options + backings
+                .must("cdp create " + spec.groupName() + "/tank " + options + backings
                         + (spec.engine() == Engine.DRBD ? " --engine drbd" : ""));
+    }
+
+    public final void createVolumeAndShares(String options) {
+        createVolume(options);
+        String group = spec.groupName();
         home().sfo.must("share create " + group + " n --nfs --volume tank " + spec.shareOptions);
         home().sfo.must("share create " + group + " s --smb --guest --volume tank " + spec.shareOptions);
     }

@@ -41,9 +41,14 @@ public final class Pings {
      * @param since the start of the period, as a value of {@link System#nanoTime}
      */
     public double outage(long since) {
-        long now = System.nanoTime();
-        Wait.until("the address replies again", () -> replies.firstAfter(now).isPresent());
+        untilReply(System.nanoTime());
         return replies.longestGap(since).toNanos() / 1e6;
+    }
+
+    /** Waits for the first reply after a value of {@link System#nanoTime}, and returns the milliseconds between them. */
+    public double untilReply(long since) {
+        Wait.until("the address replies again", () -> replies.firstAfter(since).isPresent());
+        return (replies.firstAfter(since).orElseThrow() - since) / 1e6;
     }
 
     /** A program's errors since a value of {@link System#nanoTime}. An outage that has not ended counts until now. */
