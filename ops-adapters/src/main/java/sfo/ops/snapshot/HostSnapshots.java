@@ -29,6 +29,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.faults.Faults;
 import sfo.ops.snapshot.files.HoldingArea;
+import sfo.ops.volume.btrfs.ExclusiveBytes;
 import sfo.ops.volume.snapshot.Place;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
@@ -318,10 +319,11 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
                 state.undo().ifPresent(id -> undone.put(id, state.request().to()));
             }
         });
+        var known = new ExclusiveBytes.Subvolumes();
         // The oldest comes last, because it takes the longest on btrfs.
         return views.reversed().stream()
                 .map(view -> view.withDetails(
-                        space(catalog).of(view.id(), measuring), Optional.ofNullable(undone.get(view.id()))))
+                        space(catalog).of(view.id(), known, measuring), Optional.ofNullable(undone.get(view.id()))))
                 .toList()
                 .reversed();
     }

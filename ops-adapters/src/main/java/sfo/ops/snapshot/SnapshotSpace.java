@@ -46,7 +46,7 @@ final class SnapshotSpace {
     }
 
     /** The space that destroying the snapshot would free; empty if it cannot be measured in time. */
-    Optional<Long> of(String id, Call call) {
+    Optional<Long> of(String id, ExclusiveBytes.Subvolumes known, Call call) {
         try {
             call.check("measuring snapshots");
             if (catalog.isSavedFiles(id) || catalog.hasImages()) {
@@ -57,7 +57,7 @@ final class SnapshotSpace {
                         call));
             }
             if (catalog.store() instanceof BtrfsVolume btrfs) {
-                return Optional.of(ExclusiveBytes.of(btrfs.folder(id).orElseThrow(), call));
+                return Optional.of(ExclusiveBytes.of(btrfs.folder(id).orElseThrow(), known, call));
             }
             Optional<String> dataset = LinuxSnapshotAccess.dataset(catalog.root());
             return dataset.isEmpty()

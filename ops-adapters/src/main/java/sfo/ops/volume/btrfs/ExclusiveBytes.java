@@ -58,23 +58,37 @@ public final class ExclusiveBytes {
         }
     }
 
+    /** What the measurements of one list of snapshots share, so that it is read only once. */
+    public static final class Subvolumes {
+        /** Without those that are being deleted. */
+        private final Map<Long, Subvolume> byId = new HashMap<>();
+
+        private final Map<Long, List<Long>> nested = new HashMap<>();
+    }
+
     private final TreeCursor.Requests requests;
-    /** By ID, without those that are being deleted. */
-    private final Map<Long, Subvolume> subvolumes = new HashMap<>();
+    private final Map<Long, Subvolume> subvolumes;
+    private final Map<Long, List<Long>> nested;
     /** The IDs of the snapshot and of the subvolumes that are nested in it. */
     private final List<Long> own = new ArrayList<>();
 
-    private ExclusiveBytes(TreeCursor.Requests requests) {
+    private ExclusiveBytes(Subvolumes known, TreeCursor.Requests requests) {
+        subvolumes = known.byId;
+        nested = known.nested;
         this.requests = requests;
     }
 
     /** The bytes of file data that deleting the snapshot, with its nested subvolumes, would free. */
-    public static long of(Path snapshot, Call call) throws HostException {
-        ExclusiveBytes measure = new ExclusiveBytes((request, argument) -> {
+    public static long of(Path snapshot, Subvolumes known, Call call) throws HostException {
+        ExclusiveBytes measure = new ExclusiveBytes(known, (request, argument) -> {
             call.check("measuring snapshots");
             return withHandle(snapshot, handle -> handle.query(request, argument));
         });
-        measure.readSubvolumes(withHandle(snapshot, BtrfsHandle::subvolumeId));
+        long id = withHandle(snapshot, BtrfsHandle::subvolumeId);
+        if (!known.byId.containsKey(id)) {
+            measure.readSubvolumes();
+        }
+        measure.findOwn(id);
         long bytes = 0;
         for (Subvolume each : measure.subvolumes.values()) {
             bytes += measure.own.contains(each.id) ? measure.in(each) : 0;
@@ -95,17 +109,25 @@ public final class ExclusiveBytes {
         });
     }
 
-    private void readSubvolumes(long snapshot) throws HostException {
-        Map<Long, List<Long>> nested = new HashMap<>();
+    private void readSubvolumes() throws HostException {
+        Subvolumes read = new Subvolumes();
         TreeCursor items = new TreeCursor(requests, ROOT_TREE, 0, LAST);
         for (boolean more = items.seek(FIRST); more; more = items.next()) {
             Key key = items.key();
             if (key.type() == ROOT_ITEM && items.data().getInt(216) > 0) {
-                subvolumes.put(key.object(), Subvolume.of(key.object(), items.data()));
+                read.byId.put(key.object(), Subvolume.of(key.object(), items.data()));
             } else if (key.type() == ROOT_REF) {
-                nested.computeIfAbsent(key.object(), any -> new ArrayList<>()).add(key.offset());
+                read.nested
+                        .computeIfAbsent(key.object(), any -> new ArrayList<>())
+                        .add(key.offset());
             }
         }
+        // A read that fails halfway leaves nothing for the next measurement.
+        subvolumes.putAll(read.byId);
+        nested.putAll(read.nested);
+    }
+
+    private void findOwn(long snapshot) {
         own.add(snapshot);
         for (int next = 0; next < own.size(); next++) {
             own.addAll(nested.getOrDefault(own.get(next), List.of()));

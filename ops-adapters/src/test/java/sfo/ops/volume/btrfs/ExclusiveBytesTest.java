@@ -32,7 +32,11 @@ class ExclusiveBytesTest extends Sandbox {
     }
 
     private long size(String name) throws HostException {
-        return ExclusiveBytes.of(root.resolve(".snapshots/" + name), call());
+        return size(name, new ExclusiveBytes.Subvolumes());
+    }
+
+    private long size(String name, ExclusiveBytes.Subvolumes known) throws HostException {
+        return ExclusiveBytes.of(root.resolve(".snapshots/" + name), known, call());
     }
 
     @Test
@@ -77,8 +81,9 @@ class ExclusiveBytesTest extends Sandbox {
             }
             snapshotAfter(script.toString(), "s" + round);
         }
+        var known = new ExclusiveBytes.Subvolumes();
         for (int round = 0; round < 6; round++) {
-            ours.add(size("s" + round));
+            ours.add(size("s" + round, known));
             theirs.add(
                     Long.valueOf(sh("btrfs filesystem du -s --raw tank/.snapshots/s$0 | awk 'END { print $2 }'", round)
                             .strip()));
