@@ -164,7 +164,8 @@ class ServicesTest {
 
         assertThat(progress).succeedsWithin(SOON).isEqualTo("5 MiB read");
         assertThat(view(a, "s").runs()).extracting(ServiceRun::text).containsExactly("5 MiB read");
-        assertThat(volume.histories.get("s").runs())
+        assertThat(volume.histories.values())
+                .flatExtracting(ServiceHistory::runs)
                 .extracting(ServiceRun::text)
                 .containsExactly("");
         volume.held.countDown();

@@ -157,7 +157,7 @@ record DailyBenchmark(Benchmark bench, int scale) {
 
     private void routes(Node node) {
         bench.repeat("routes", _ -> {
-            List.of(ROUTES.split("\\s+")).forEach(route -> get(node, "api/v1/" + route));
+            List.of(ROUTES.split("\\s+", -1)).forEach(route -> get(node, "api/v1/" + route));
             List.of("metrics", "healthz", "").forEach(route -> get(node, route));
         });
     }
