@@ -94,8 +94,8 @@ record DailyBenchmark(Benchmark bench, int scale) {
 
     /** Directories of 200 files, most of them small. */
     private static final String CREATE_FILES = """
-            srand 1; mkdir "%s/files"; chdir "%1$s/files";
-            for my $n (0 .. %d - 1) {
+            srand 1; mkdir $ARGV[0]; chdir $ARGV[0] or die $!;
+            for my $n (0 .. $ARGV[1] - 1) {
                 mkdir int($n / 200);
                 open my $file, '>', int($n / 200) . "/report $n.txt" or die $!;
                 print $file "line $n\\n" x (2 ** rand 9);
@@ -135,7 +135,7 @@ record DailyBenchmark(Benchmark bench, int scale) {
         a.sfo.must("user import demo " + users + " -y");
         a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 16M");
         a.sfo.must("job create demo offsite --sync --at @monthly --to /srv/vault");
-        script(a, List.of("perl", "-e", CREATE_FILES.formatted(TANK, 10_000 * scale)));
+        script(a, List.of("perl", "-e", CREATE_FILES, TANK + "/files", String.valueOf(10_000 * scale)));
         IntStream.rangeClosed(1, 30 * scale).forEach(number -> a.sfo.must("snapshot create tank s" + number));
         cluster.awaitReady(a);
     }
