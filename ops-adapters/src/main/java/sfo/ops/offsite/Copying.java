@@ -219,8 +219,10 @@ public record Copying(Exec exec, Place place) {
             throws HostException {
         Destination to = Destination.parse(service.destination());
         Rsync rsync = new Rsync(exec, to, place.keepsOwners());
-        if (to.host().isEmpty() && flushesAsAWhole(Path.of(to.text()), call)) {
-            // After a crash, the next run compares what this one has sent by its content.
+        if (to.host().isEmpty()
+                && flushesAsAWhole(Path.of(to.text()), call)
+                && RunHistory.read(exec, to, call).sinceLastComplete().isEmpty()) {
+            // Until a run is complete, the next one trusts no file that a crash may have damaged.
             rsync.withoutFsync();
         }
         Totals totals = new Totals(0, 0, List.of());

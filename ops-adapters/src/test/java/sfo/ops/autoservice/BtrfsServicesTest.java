@@ -83,11 +83,16 @@ class BtrfsServicesTest extends Sandbox {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, false", "mount --mkdir -t tmpfs none back/data, true", "mount -t tmpfs none back, true"})
+    @CsvSource({
+        "true, false",
+        "mount --mkdir -t tmpfs none back/data, true",
+        "mount -t tmpfs none back, true",
+        "install -D /dev/null back/.sfo/states/000001-2020-01-01T000000.000Z/manifest.json, true"
+    })
     void flushesEachFileUnlessOneFlushCoversTheDestination(String mounting, boolean eachFile) throws Exception {
         Path there = mountNew("back", "btrfs", 128);
         sh(mounting);
-        atEnd(() -> attempt("sh", "-c", "[ $1 = false ] || umount $0/data || umount $0", there, eachFile));
+        atEnd(() -> attempt("sh", "-c", "umount $0/data || { [ $(stat -fc %T $0) = tmpfs ] && umount $0; }", there));
         Files.writeString(mount.resolve("f"), "one");
         List<String> commands = new CopyOnWriteArrayList<>();
         Exec recording = new Exec(argv -> {
@@ -98,7 +103,7 @@ class BtrfsServicesTest extends Sandbox {
                 .sync(GROUP, startSync(there.toString(), false), call());
 
         assertThat(there.resolve("f")).hasContent("one");
-        assertThat(commands.toString().contains(" --fsync ")).isEqualTo(eachFile);
+        assertThat(commands.toString().contains(" --fsync --stats ")).isEqualTo(eachFile);
         assertThat(commands.getLast().equals("sync -f " + there)).isEqualTo(!eachFile);
     }
 
