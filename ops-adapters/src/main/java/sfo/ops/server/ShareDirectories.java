@@ -33,11 +33,13 @@ public final class ShareDirectories {
     /** A path that Samba has reported, with the volume's name in place of its mount point. Samba names a share's root ".". */
     public static String onVolume(String absolute, Map<String, String> mounts) {
         String path = absolute.endsWith("/.") ? absolute.substring(0, absolute.length() - 2) : absolute;
-        return mounts.entrySet().stream()
-                .filter(mount -> (path + "/").startsWith(mount.getValue() + "/"))
-                .map(mount -> mount.getKey() + path.substring(mount.getValue().length()))
-                .findFirst()
-                .orElse(path);
+        for (Map.Entry<String, String> mount : mounts.entrySet()) {
+            int length = mount.getValue().length();
+            if (path.startsWith(mount.getValue()) && (path.length() == length || path.charAt(length) == '/')) {
+                return mount.getKey() + path.substring(length);
+            }
+        }
+        return path;
     }
 
     /**

@@ -19,6 +19,10 @@ public record AuditEvent(Instant time, String user, String address, Action actio
         FAILED_LOGON
     }
 
+    public AuditEvent at(Instant other) {
+        return new AuditEvent(other, user, address, action, path, detail);
+    }
+
     /**
      * Selects the newest events. Letter case is ignored, as SMB does.
      *
@@ -40,7 +44,7 @@ public record AuditEvent(Instant time, String user, String address, Action actio
         private boolean concerns(String changed) {
             String wanted = delimited(path.replace('\\', '/'));
             String whole = delimited(changed.replace('\\', '/'));
-            String belowVolume = whole.replaceFirst("^/[^/]+", "");
+            String belowVolume = whole.substring(Math.max(0, whole.indexOf('/', 1)));
             return whole.contains(wanted)
                     || (belowVolume.length() > 1 && (wanted.startsWith(whole) || wanted.startsWith(belowVolume)));
         }

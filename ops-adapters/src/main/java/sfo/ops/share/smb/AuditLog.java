@@ -2,24 +2,27 @@ package sfo.ops.share.smb;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.PriorityQueue;
-import java.util.Scanner;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -52,7 +55,11 @@ public record AuditLog(Path state, Map<String, String> mounts) {
     /** Separates the fields before a change's paths. A name can contain a line break or a bar, but no path contains this. */
     private static final String FIELD = "//";
 
-    private static final Pattern NEXT_CHANGE = Pattern.compile("\n(?=[^\n/]* " + FIELD + ")");
+    private static final Pattern AROUND_ADDRESS = Pattern.compile("^ipv[46]:|:\\d+$");
+
+    /** How many bytes are read at a time. An entry is much shorter. */
+    private static final int BLOCK = 256 << 10;
+
     /** Samba 4.21 and later create a directory under such a name, and then rename it. */
     private static final String TEMPORARY = "/.::TMPNAME:";
 
@@ -98,38 +105,59 @@ public record AuditLog(Path state, Map<String, String> mounts) {
 
     /** The newest events that the query selects, oldest first. */
     public List<AuditEvent> read(AuditEvent.Query query, Call call) throws HostException {
-        Comparator<AuditEvent> byTime = Comparator.comparing(AuditEvent::time);
-        PriorityQueue<AuditEvent> newest = new PriorityQueue<>(byTime);
-        for (String suffix : List.of(".old", "")) {
-            read(CHANGES + suffix, NEXT_CHANGE, this::change, query, newest, call);
-            read(LOGONS + suffix, Pattern.compile("\n"), AuditLog::logon, query, newest, call);
+        List<AuditEvent> changes = new ArrayList<>();
+        List<AuditEvent> logons = new ArrayList<>();
+        for (String suffix : List.of("", ".old")) {
+            readBackwards(
+                    CHANGES + suffix, AuditLog::beginsChange, entry -> change(entry, query), query, changes, call);
+            readBackwards(LOGONS + suffix, _ -> true, AuditLog::logon, query, logons, call);
         }
-        return newest.stream().sorted(byTime).toList();
+        List<AuditEvent> all = Stream.concat(changes.reversed().stream(), logons.reversed().stream())
+                .sorted(Comparator.comparing(AuditEvent::time))
+                .toList();
+        return all.subList(Math.max(0, all.size() - query.limit()), all.size());
     }
 
-    private void read(
+    /**
+     * Appends the selected events to {@code found}, newest first, until it has at least as many as the query asks for.
+     *
+     * @param begins whether a line is the first of an entry
+     */
+    private void readBackwards(
             String name,
-            Pattern delimiter,
+            Predicate<String> begins,
             Function<String, Optional<AuditEvent>> parser,
             AuditEvent.Query query,
-            PriorityQueue<AuditEvent> newest,
+            List<AuditEvent> found,
             Call call)
             throws HostException {
+        if (found.size() >= query.limit()) {
+            return;
+        }
         Path file = Path.of(state + DIRECTORY + name);
-        try (Scanner entries = new Scanner(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
-            for (entries.useDelimiter(delimiter); entries.hasNext(); ) {
+        try (SeekableByteChannel log = Files.newByteChannel(file)) {
+            String rest = "";
+            for (long end = log.size(); end > 0 && found.size() < query.limit(); ) {
                 call.check("reading " + file);
-                try {
-                    parser.apply(entries.next()).filter(query::selects).ifPresent(newest::add);
-                } catch (DateTimeParseException | UncheckedIOException cutShort) {
-                    LOG.warn("Skipping an entry of {} that a power cut or a full volume has cut short", file);
+                long start = Math.max(0, end - BLOCK);
+                byte[] block = Channels.newInputStream(log.position(start)).readNBytes((int) (end - start));
+                // The first line may begin in the block before.
+                int skipped = start > 0 ? new String(block, StandardCharsets.ISO_8859_1).indexOf('\n') + 1 : 0;
+                skipped = skipped < block.length ? skipped : 0;
+                String text = new String(block, skipped, block.length - skipped, StandardCharsets.UTF_8);
+                for (String line : List.of(text.split("\n", -1)).reversed()) {
+                    if (begins.test(line) && !line.isEmpty()) {
+                        try {
+                            parser.apply(line + rest).filter(query::selects).ifPresent(found::add);
+                        } catch (DateTimeParseException | UncheckedIOException cutShort) {
+                            LOG.warn("Skipping an entry of {} that a power cut or a full volume has cut short", file);
+                        }
+                        rest = "";
+                    } else if (!line.isEmpty()) {
+                        rest = "\n" + line + rest;
+                    }
                 }
-                if (newest.size() > query.limit()) {
-                    newest.remove();
-                }
-            }
-            if (entries.ioException() != null) {
-                throw entries.ioException();
+                end = start + skipped;
             }
         } catch (NoSuchFileException nothingLogged) {
             // Samba creates the file.
@@ -138,11 +166,17 @@ public record AuditLog(Path state, Map<String, String> mounts) {
         }
     }
 
-    /** Parses {@code TIME HOST smbd[PID]: //USER//ADDRESS//|OPERATION|ok|PATHS}. */
-    private Optional<AuditEvent> change(String entry) {
-        String[] fields = entry.split(FIELD, 4);
-        String[] call = fields[fields.length - 1].split("\\|", 4);
-        if (fields.length < 4 || call.length < 4 || call[3].contains(TEMPORARY)) {
+    private static boolean beginsChange(String line) {
+        return line.startsWith(" " + FIELD, line.indexOf('/') - 1);
+    }
+
+    /** Parses {@code TIME HOST smbd[PID]: //USER//ADDRESS//|OPERATION|ok|PATHS}; empty unless the query may select it. */
+    private Optional<AuditEvent> change(String entry, AuditEvent.Query query) {
+        int user = entry.indexOf(FIELD) + FIELD.length();
+        int address = entry.indexOf(FIELD, user) + FIELD.length();
+        int operation = entry.indexOf(FIELD, address) + FIELD.length();
+        String[] call = entry.substring(operation).split("\\|", 4);
+        if (address < user || operation < address || call.length < 4 || call[3].contains(TEMPORARY)) {
             return Optional.empty();
         }
         Action action = switch (call[1]) {
@@ -152,16 +186,20 @@ public record AuditLog(Path state, Map<String, String> mounts) {
         };
         // Samba wraps long entries, indents further lines, and has a place for the new rights.
         String paths = call[3].replace(" +>\n  ", "").replace("\n  ", "\n");
-        paths = paths.endsWith("\n") ? paths.substring(0, paths.length() - 1) : paths;
         paths = action == Action.RIGHTS ? paths.replaceFirst(" \\[]$", "") : paths;
         int second = action == Action.RENAME ? paths.indexOf("|/") : -1;
-        return Optional.of(new AuditEvent(
-                OffsetDateTime.parse(entry.split(" ", 2)[0]).toInstant(),
-                fields[1],
-                fields[2],
+        AuditEvent undated = new AuditEvent(
+                Instant.MIN,
+                entry.substring(user, address - FIELD.length()),
+                entry.substring(address, operation - FIELD.length()),
                 action,
                 ShareDirectories.onVolume(second < 0 ? paths : paths.substring(0, second), mounts),
-                second < 0 ? "" : ShareDirectories.onVolume(paths.substring(second + 1), mounts)));
+                second < 0 ? "" : ShareDirectories.onVolume(paths.substring(second + 1), mounts));
+        // Parsing the time takes longer than all the rest.
+        return Optional.of(undated)
+                .filter(query::selects)
+                .map(event ->
+                        event.at(OffsetDateTime.parse(entry.split(" ", 2)[0]).toInstant()));
     }
 
     private static Optional<AuditEvent> logon(String entry) {
@@ -175,7 +213,7 @@ public record AuditLog(Path state, Map<String, String> mounts) {
                 OffsetDateTime.parse(whole.path("timestamp").asText(), LOGON_TIME)
                         .toInstant(),
                 logon.path("clientAccount").asText(""),
-                logon.path("remoteAddress").asText().replaceAll("^ipv[46]:|:\\d+$", ""),
+                AROUND_ADDRESS.matcher(logon.path("remoteAddress").asText()).replaceAll(""),
                 Action.FAILED_LOGON,
                 "",
                 logon.path("status").asText()));
