@@ -514,9 +514,9 @@ class ServicesTest {
         }
 
         @Override
-        public String sync(String group, AutoService service, Call call) {
+        public Copied syncRestorable(GroupDefinition group, AutoService service, Call call) {
             did.add("sync " + service.name());
-            return "1 files copied";
+            return new Copied(List.of("1 files copied"), true);
         }
 
         @Override

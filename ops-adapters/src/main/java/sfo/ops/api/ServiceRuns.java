@@ -124,16 +124,11 @@ public interface ServiceRuns {
 
     void removeSent(String group, AutoService service, String name, Call call) throws HostException;
 
-    /** Updates the destination with rsync, and returns a summary for the operator. */
-    String sync(String group, AutoService service, Call call) throws HostException;
-
     /**
-     * Like {@link #sync}, but also stores the metadata that a restore needs. The summary lists anything that was left
-     * out of the copy.
+     * Updates the destination with rsync, and stores the metadata that a restore needs. The summary lists anything that
+     * was left out of the copy.
      */
-    default Copied syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
-        return new Copied(List.of(sync(group.name(), service, call)), true);
-    }
+    Copied syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException;
 
     /** Takes the snapshot and sends it with what a restore needs. */
     default Copied sendRestorable(

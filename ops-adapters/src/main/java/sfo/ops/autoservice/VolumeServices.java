@@ -254,11 +254,6 @@ public final class VolumeServices implements ServiceRuns {
     }
 
     @Override
-    public String sync(String group, AutoService service, Call call) throws HostException {
-        return exclusively(group, service, call, tagged -> copying.sync(group, service, tagged));
-    }
-
-    @Override
     public Copied syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
         return guard.syncing(
                 group.name(),

@@ -44,8 +44,8 @@ final class CopyMetadata {
         return tree.resolve(RsyncCopy.META);
     }
 
-    private List<String> upload(String files, String... more) {
-        List<String> arguments = RsyncCopy.only(List.of(files));
+    private List<String> upload(List<String> files, String... more) {
+        List<String> arguments = RsyncCopy.only(files);
         arguments.addAll(List.of("--ignore-times", "--no-perms", "--no-owner", "--no-group", "--no-times"));
         arguments.addAll(List.of(more));
         arguments.addAll(List.of("--", tree + "/", to.text() + "/"));
@@ -53,31 +53,32 @@ final class CopyMetadata {
     }
 
     /**
-     * Records that a run has begun. Keeps any earlier manifest, because the copy that it describes may still be usable
-     * if this run is interrupted.
+     * Begins a run, whose time {@link #publish} records. Keeps any earlier manifest, because the copy that it describes may
+     * still be usable if this run is interrupted.
      */
-    void begin(CopyManifest unfinished, Call call) throws HostException {
+    void begin(RunHistory history, CopyManifest unfinished, Call call) throws HostException {
         RunFiles.write(
                 directory().resolve(RsyncCopy.BEGUN), unfinished.takenAt().toString());
-        rsync.run(upload(RsyncCopy.META + "/" + RsyncCopy.BEGUN), call);
-        writeManifest(unfinished, call, "--ignore-existing");
+        if (!history.paths().contains(RsyncCopy.META + "/" + RsyncCopy.MANIFEST)) {
+            writeManifest(unfinished, call, "--ignore-existing");
+        }
     }
 
     private void writeManifest(CopyManifest manifest, Call call, String... options) throws HostException {
         RunFiles.write(directory().resolve(RsyncCopy.MANIFEST), manifest.text());
-        rsync.run(upload(RsyncCopy.META + "/" + RsyncCopy.MANIFEST, options), call);
+        rsync.run(upload(List.of(RsyncCopy.META + "/" + RsyncCopy.MANIFEST), options), call);
     }
 
     /** Uploads the run's prepared files. */
     void publish(RunHistory.Run run, Call call) throws HostException {
-        rsync.run(upload(run.directory() + "/***"), call);
+        rsync.run(upload(List.of(RsyncCopy.META + "/" + RsyncCopy.BEGUN, run.directory() + "/***")), call);
     }
 
     /** Makes the run's state the newest. The state counts as complete only afterwards, so that the one before it cannot expire too early. */
     void complete(RunHistory.Run run, CopyManifest manifest, Call call) throws HostException {
         writeManifest(manifest, call);
         RunFiles.write(directory(run).resolve(RsyncCopy.MANIFEST), manifest.text());
-        rsync.run(upload(run.directory() + "/" + RsyncCopy.MANIFEST), call);
+        rsync.run(upload(List.of(run.directory() + "/" + RsyncCopy.MANIFEST)), call);
     }
 
     /**

@@ -112,16 +112,6 @@ public record Copying(Exec exec, Place place) {
         T read(Optional<Path> snapshot) throws HostException;
     }
 
-    public String sync(String group, AutoService service, Call call) throws HostException {
-        return withSnapshot(group, service, call, snapshot -> {
-            Totals totals = transfer(service, source(group, service, snapshot, call), List.of(), call);
-            if (!totals.shortfall().isEmpty()) {
-                throw new HostException(totals.shortfall().get(0).cause());
-            }
-            return totals.toString();
-        });
-    }
-
     /** Takes a temporary snapshot if the file system shows snapshots as directories. */
     <T> T withSnapshot(String group, AutoService service, Call call, SnapshotReader<T> reader) throws HostException {
         check(group, service);
@@ -194,9 +184,14 @@ public record Copying(Exec exec, Place place) {
                         : OWN_AND_LUNS);
     }
 
-    /** Updates the files at the destination whose size or modification time differs. */
-    Totals transfer(AutoService service, Source source, List<String> options, Call call) throws HostException {
-        return run(service, transfers(service, source.root(), source.tree(), source.excluded()), options, call);
+    /**
+     * Updates the files at the destination whose size or modification time differs.
+     *
+     * @param first whether no run to this destination is complete
+     */
+    Totals transfer(AutoService service, Source source, boolean first, List<String> options, Call call)
+            throws HostException {
+        return run(service, transfers(service, source.root(), source.tree(), source.excluded()), first, options, call);
     }
 
     /** Updates those of the named files whose content differs. */
@@ -212,16 +207,15 @@ public record Copying(Exec exec, Place place) {
                 "--",
                 source.root() + "/",
                 Destination.parse(service.destination()).text() + "/");
-        return run(service, List.of(arguments), options, call);
+        return run(service, List.of(arguments), false, options, call);
     }
 
-    private Totals run(AutoService service, List<List<String>> transfers, List<String> options, Call call)
+    private Totals run(
+            AutoService service, List<List<String>> transfers, boolean first, List<String> options, Call call)
             throws HostException {
         Destination to = Destination.parse(service.destination());
         Rsync rsync = new Rsync(exec, to, place.keepsOwners());
-        if (to.host().isEmpty()
-                && flushesAsAWhole(Path.of(to.text()), call)
-                && RunHistory.read(exec, to, call).sinceLastComplete().isEmpty()) {
+        if (first && to.host().isEmpty() && flushesAsAWhole(Path.of(to.text()), call)) {
             // Until a run is complete, the next one trusts no file that a crash may have damaged.
             rsync.withoutFsync();
         }

@@ -98,6 +98,14 @@ public record RunHistory(List<Run> runs, List<String> retained, List<String> pat
         return new Run(runs.isEmpty() ? 1 : runs.getLast().number() + 1, now.truncatedTo(ChronoUnit.MILLIS), false);
     }
 
+    /** The history once a run is complete, assuming that it has retained files. */
+    RunHistory after(Run run) {
+        return of(Stream.concat(
+                        paths.stream(),
+                        Stream.of(run.directory(), run.directory() + "/" + RsyncCopy.MANIFEST, run.deleted()))
+                .toList());
+    }
+
     public Optional<Run> takenAt(Instant time) {
         return runs.stream()
                 .filter(run -> run.at().equals(time.truncatedTo(ChronoUnit.MILLIS)))

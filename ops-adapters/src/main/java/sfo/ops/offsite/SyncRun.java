@@ -71,8 +71,10 @@ record SyncRun(
         Map<String, UUID> ids = sync.identities(group);
         RunHistory history = RunHistory.read(exec, to(), call);
         RunHistory.Run run = history.next(began);
-        Set<String> remarks = new LinkedHashSet<>(remove(metadata, expired(history)));
+        List<String> expired = expired(history);
+        Set<String> remarks = new LinkedHashSet<>(remove(metadata, expired));
         metadata.begin(
+                history,
                 new CopyManifest(
                         group, service, began, ids, false, snapshot.isPresent(), true, Map.of(), Map.of(), List.of()),
                 call);
@@ -98,6 +100,7 @@ record SyncRun(
         Copying.Totals totals = transfer.transfer(
                 files,
                 earlier,
+                history.sinceLastComplete().isEmpty(),
                 suffix -> Stream.concat(
                                 owners.orElse(List.of()).stream(),
                                 metadata.retainingIn(run.deleted() + suffix).stream())
@@ -129,7 +132,9 @@ record SyncRun(
                 transfer.leftOut());
         metadata.complete(run, manifest, call);
 
-        remarks.addAll(remove(metadata, obsolete(RunHistory.read(exec, to(), call))));
+        if (!expired.containsAll(obsolete(history.after(run)))) {
+            remarks.addAll(remove(metadata, obsolete(RunHistory.read(exec, to(), call))));
+        }
         remarks.addAll(transfer.remarks());
         if (owners.isEmpty()) {
             remarks.add("the destination's user cannot set owners, so a copy by hand would lack them");

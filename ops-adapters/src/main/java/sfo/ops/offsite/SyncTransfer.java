@@ -113,15 +113,16 @@ final class SyncTransfer {
 
     /**
      * @param earlier the listings of the last complete run and of every run since. The last was given to {@link #list}
+     * @param first whether no run is complete
      * @param options returns the options of a pass, given the suffix of the directory for what it replaces
      */
-    Copying.Totals transfer(Listing files, List<Listing> earlier, Function<String, List<String>> options)
+    Copying.Totals transfer(Listing files, List<Listing> earlier, boolean first, Function<String, List<String>> options)
             throws IOException, HostException {
         // An unreadable file may have been renamed, so that its last good version is at a path that no longer exists.
         AutoService copied = scan.unreadable().isEmpty() ? service : service.withDeletes(false);
         Copying.Totals totals;
         try {
-            totals = pass(copied, options.apply(""));
+            totals = pass(copied, first, options.apply(""));
         } catch (Rsync.Obstructed e) {
             if (copied.deletes()) {
                 throw e;
@@ -129,6 +130,7 @@ final class SyncTransfer {
             // Without --delete, rsync does not let a file replace a directory that has content.
             totals = pass(
                     copied,
+                    first,
                     Stream.concat(options.apply(RunHistory.REPLACED).stream(), Stream.of("--force"))
                             .toList());
             remarks.add("directories that files have replaced are kept in " + RunHistory.DELETED + "*"
@@ -144,14 +146,14 @@ final class SyncTransfer {
         return totals;
     }
 
-    private Copying.Totals pass(AutoService copied, List<String> options) throws HostException {
+    private Copying.Totals pass(AutoService copied, boolean first, List<String> options) throws HostException {
         List<String> all = new ArrayList<>(options);
         all.addAll(List.of(
                 "--from0",
                 "--exclude-from=" + scratch("excluded").file(),
                 "--log-file=" + scratch("log").file(),
                 "--log-file-format=%i %n"));
-        return copying.transfer(copied, source, all, call);
+        return copying.transfer(copied, source, first, all, call);
     }
 
     /** Writes the names of the files that rsync has not sent, and that differ from an earlier listing. */
@@ -171,6 +173,10 @@ final class SyncTransfer {
                     });
                 }
             }
+        }
+        if (Files.size(changed.file()) == 0) {
+            Files.createFile(names.file());
+            return;
         }
         changed.sort(exec, call);
         try (Listing.Cursor sent = sent().cursor();

@@ -258,7 +258,7 @@ class ArchiveTest {
 
     private void sync(AutoService service) throws HostException {
         host().requireDestination(GROUP, service, call());
-        host().sync(GROUP, service, call());
+        Services.sync(host(), service);
     }
 
     private void assertRefused(AutoService service) {

@@ -99,12 +99,16 @@ class BtrfsServicesTest extends Sandbox {
             commands.add(String.join(" ", argv));
             return argv;
         });
-        new Copying(recording, new MountedVolumes(EXEC, (_, _) -> mount, (_, _) -> Optional.empty()))
-                .sync(GROUP, startSync(there.toString(), false), call());
+        Services.sync(
+                Unguarded.services(
+                        dir.resolve("run"),
+                        recording,
+                        new MountedVolumes(EXEC, (_, _) -> mount, (_, _) -> Optional.empty())),
+                startSync(there.toString(), false));
 
         assertThat(there.resolve("f")).hasContent("one");
         assertThat(commands.toString().contains(" --fsync --stats ")).isEqualTo(eachFile);
-        assertThat(commands.getLast().equals("sync -f " + there)).isEqualTo(!eachFile);
+        assertThat(commands.contains("sync -f " + there)).isEqualTo(!eachFile);
     }
 
     @Test
@@ -170,9 +174,9 @@ class BtrfsServicesTest extends Sandbox {
         // The leftover of an interrupted run.
         host.adapter().apply(Services.letting(sync, Services.of(Kind.SNAP)), call());
         host.snapshot(GROUP, Services.of(Kind.SNAP), ".sync-sync", call());
-        assertThat(host.sync(GROUP, sync, call())).startsWith("1 files copied");
+        assertThat(Services.sync(host, sync)).startsWith("1 files copied");
         assertThat(there.resolve("luns/vm-1")).hasContent("disk");
-        assertThat(there.resolve(".sfo")).doesNotExist();
+        assertThat(there.resolve(".sfo/claim")).doesNotExist();
         assertThat(there.resolve(".snapshots")).doesNotExist();
         assertThat(host.snapshots(GROUP, Services.of(Kind.SNAP), call())).isEqualTo(List.of());
     }
@@ -193,10 +197,10 @@ class BtrfsServicesTest extends Sandbox {
         List<String> files = nestedFiles();
         Path there = Files.createDirectory(dir.resolve("there"));
         AutoService sync = startSync(there.toString(), true);
-        assertThat(host.sync(GROUP, sync, call())).isEqualTo("3 files copied, 3 bytes");
+        assertThat(Services.sync(host, sync)).startsWith("3 files copied, 3 bytes");
         files.forEach(file -> assertThat(there.resolve(file)).hasContent("x"));
         Files.delete(mount.resolve(files.get(0)));
-        assertThat(host.sync(GROUP, sync, call())).startsWith("0 files");
+        assertThat(Services.sync(host, sync)).startsWith("0 files");
         assertThat(there.resolve(files.get(0))).doesNotExist();
         assertThat(there.resolve(files.get(1))).exists();
         assertThat(mount.resolve(".snapshots")).isEmptyDirectory();

@@ -61,6 +61,7 @@ class CopyingTest extends Sandbox {
         try (var all = Files.walk(folder)) {
             return all.filter(Files::isRegularFile)
                     .map(f -> folder.relativize(f).toString())
+                    .filter(f -> !f.matches("\\.sfo/(copy|states)/.*"))
                     .sorted()
                     .toList();
         }
@@ -71,16 +72,16 @@ class CopyingTest extends Sandbox {
         file("data/a", "one", then);
         file("data/b c", "two", then);
         AutoService sync = let(Kind.SYNC, "", false, Selection.NONE);
-        assertThat(host.sync(GROUP, sync, call())).isEqualTo("2 files copied, 6 bytes");
+        assertThat(Services.sync(host, sync)).startsWith("2 files copied, 6 bytes");
         assertThat(files(there)).containsExactly("data/a", "data/b c");
         assertThat(Files.getLastModifiedTime(there.resolve("data/a")).toInstant())
                 .isEqualTo(Files.getLastModifiedTime(tank.resolve("data/a")).toInstant());
         Files.delete(tank.resolve("data/a"));
         file("data/b c", "three", Instant.now());
-        assertThat(host.sync(GROUP, sync, call())).startsWith("1 files copied");
+        assertThat(Services.sync(host, sync)).startsWith("1 files copied");
         assertThat(there.resolve("data/b c")).hasContent("three");
         assertThat(there.resolve("data/a")).as("kept, unless it is said").exists();
-        host.sync(GROUP, let(Kind.SYNC, "", true, Selection.NONE), call());
+        Services.sync(host, let(Kind.SYNC, "", true, Selection.NONE));
         assertThat(files(there)).containsExactly("data/b c");
     }
 
@@ -88,7 +89,7 @@ class CopyingTest extends Sandbox {
     void syncsOneDirectory() throws Exception {
         file("data/a", "one", then);
         file("other/b", "two", then);
-        host.sync(GROUP, let(Kind.SYNC, "data", false, Selection.NONE), call());
+        Services.sync(host, let(Kind.SYNC, "data", false, Selection.NONE));
         assertThat(files(there)).containsExactly("a");
     }
 
@@ -173,7 +174,7 @@ class CopyingTest extends Sandbox {
         sh("ln -s private tank/link; chown -h 77 tank/link; ln -s .sfo tank/records");
         for (String path : List.of("link", "records/smb")) {
             AutoService sync = let(Kind.SYNC, path, false, Selection.NONE);
-            assertThatThrownBy(() -> host.sync(GROUP, sync, call())).hasMessageContaining("is a symbolic link");
+            assertThatThrownBy(() -> Services.sync(host, sync)).hasMessageContaining("is a symbolic link");
             AutoService tier = let(Kind.TIER, path, false, OLD);
             assertThatThrownBy(() -> host.candidates(GROUP, tier, seen -> true, 100, call()))
                     .hasMessageContaining("is a symbolic link");
@@ -187,7 +188,7 @@ class CopyingTest extends Sandbox {
         host.check(GROUP, sync, call());
         Files.delete(there);
         assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining("is not a directory");
-        assertThatThrownBy(() -> host.sync(GROUP, sync, call())).hasMessageContaining("is not a directory");
+        assertThatThrownBy(() -> Services.sync(host, sync)).hasMessageContaining("is not a directory");
         Files.createSymbolicLink(there, tank.resolve("luns"));
         assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining("outside the volume");
         AutoService missing = let(Kind.SYNC, "missing", false, Selection.NONE);

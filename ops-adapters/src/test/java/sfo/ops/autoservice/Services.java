@@ -69,6 +69,10 @@ public final class Services {
         return service;
     }
 
+    public static String sync(VolumeServices host, AutoService service) throws HostException {
+        return host.syncRestorable(DEFINITION, service, call()).summary();
+    }
+
     static void takeAway(Adapter<AutoServices> step) throws HostException {
         step.revert(letting(), Facts.NOTHING, call());
     }

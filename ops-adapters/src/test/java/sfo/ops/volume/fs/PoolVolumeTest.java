@@ -261,9 +261,9 @@ class PoolVolumeTest extends Sandbox {
                 new MountedVolumes(EXEC, zfs, (g, v) -> dir.resolve(v), (g, v) -> Optional.empty()));
         AutoService sync = Services.of(Kind.SYNC, "data", copy.toString(), true, Selection.NONE);
         host.adapter().apply(new AutoServices("g1", List.of(sync)), call());
-        assertThat(host.sync("g1", sync, call())).isEqualTo("1 files copied, 5 bytes");
+        assertThat(Services.sync(host, sync)).startsWith("1 files copied, 5 bytes");
         zfs.needFree(call(), "zfs", "unmount", "g1.tank/data/home");
-        assertThatThrownBy(() -> host.sync("g1", sync, call())).hasMessageContaining("volume: g1.tank/data/home.");
+        assertThatThrownBy(() -> Services.sync(host, sync)).hasMessageContaining("volume: g1.tank/data/home.");
         assertThat(copy.resolve("home/f")).hasContent("child");
     }
 
