@@ -97,7 +97,7 @@ public final class TreeScan {
         Listing level = new Listing(Path.of(into.file() + ".level"));
         Listing next = new Listing(Path.of(into.file() + ".next"));
         try (Writer out = into.writer()) {
-            out.write(entry(Tree.TOP, limits, began).line() + "\n");
+            out.write(entry(tree.root(), "", limits, began).line() + "\n");
             Files.writeString(next.file(), "\n");
             while (Files.size(next.file()) > 0) {
                 Files.move(next.file(), level.file(), StandardCopyOption.REPLACE_EXISTING);
@@ -115,17 +115,16 @@ public final class TreeScan {
             throws IOException, HostException {
         List<String> tooLong = new ArrayList<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(tree.at(directory))) {
-            Object device = device(directory);
+            Object device = device(tree.at(directory));
             for (Path file : files) {
                 listed++;
                 checkCancellation();
-                Path path = directory.resolve(file.getFileName());
-                String name = escaped(path);
+                String name = escaped(directory.resolve(file.getFileName()));
                 if (Entry.unescape(name).length() > LONGEST_PATH) {
                     tooLong.add(name);
                 } else if (!limits.excluded().test(name)
-                        && write(path, limits, began, out)
-                        && (limits.nested().contains(name) || device(path).equals(device))) {
+                        && write(file, name, limits, began, out)
+                        && (limits.nested().contains(name) || device(file).equals(device))) {
                     below.write(name + "\n");
                 }
             }
@@ -141,22 +140,22 @@ public final class TreeScan {
     }
 
     /** Returns whether the entry is a directory. */
-    private boolean write(Path path, Limits limits, Instant began, Writer out) throws IOException {
+    private boolean write(Path file, String name, Limits limits, Instant began, Writer out) throws IOException {
         Entry entry;
         try {
-            entry = entry(path, limits, began);
+            entry = entry(file, name, limits, began);
         } catch (NoSuchFileException removed) {
             return false;
         } catch (IOException e) {
-            noteUnreadable(escaped(path), e);
+            noteUnreadable(name, e);
             return false;
         }
         out.write(entry.line() + "\n");
         return entry.metadata().isDirectory();
     }
 
-    private Object device(Path path) throws IOException {
-        return Files.getAttribute(tree.at(path), "unix:dev", LinkOption.NOFOLLOW_LINKS);
+    private static Object device(Path file) throws IOException {
+        return Files.getAttribute(file, "unix:dev", LinkOption.NOFOLLOW_LINKS);
     }
 
     private static String escaped(Path path) {
@@ -164,12 +163,12 @@ public final class TreeScan {
         return Entry.escape(new String(bytes, 1, bytes.length - 2, StandardCharsets.ISO_8859_1));
     }
 
-    private Entry entry(Path path, Limits limits, Instant began) throws IOException {
-        Inode inode = Inode.of(tree.at(path));
-        Metadata metadata = Metadata.read(tree.at(path), limits.attributes());
+    private Entry entry(Path file, String name, Limits limits, Instant began) throws IOException {
+        Inode inode = Inode.of(file);
+        Metadata metadata = Metadata.read(file, limits.attributes());
         String link = "";
         if (inode.isLinked()) {
-            Object device = device(path);
+            Object device = device(file);
             if (!devices.contains(device)) {
                 devices.add(device);
             }
@@ -177,7 +176,7 @@ public final class TreeScan {
         }
         boolean recent = inode.changed().plus(CLOCK_TICK).isAfter(began);
         return new Entry(
-                escaped(path),
+                name,
                 metadata,
                 metadata.isFile() ? inode.size() : 0,
                 link,

@@ -2,6 +2,7 @@ package sfo.ops.snapshot.files;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import sfo.ops.exec.Native;
 import sfo.ops.libc.Libc;
 import sfo.ops.libc.RawLibc;
@@ -34,8 +36,14 @@ public record Metadata(
     private static final int ENODATA = 61;
     private static final int EOPNOTSUPP = 95;
 
-    /** The kernel's limit for an attribute, for a list of their names, and hence also for a link's target. */
-    private static final ThreadLocal<byte[]> BUFFER = ThreadLocal.withInitial(() -> new byte[64 << 10]);
+    private static final Pattern COPIED = Pattern.compile("(?s)(user|trusted|security)\\..*|system\\.posix_acl_.*");
+
+    /**
+     * As large as the kernel's limit for an attribute, for a list of their names, and hence also for a link's target. JNA
+     * would copy a whole array in each call.
+     */
+    private static final ThreadLocal<ByteBuffer> BUFFER =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(64 << 10));
 
     private static final class C {
         static {
@@ -44,15 +52,15 @@ public record Metadata(
 
         private C() {}
 
-        static native long llistxattr(byte[] path, byte[] list, long size);
+        static native long llistxattr(byte[] path, ByteBuffer list, long size);
 
-        static native long lgetxattr(byte[] path, byte[] name, byte[] value, long size);
+        static native long lgetxattr(byte[] path, byte[] name, ByteBuffer value, long size);
 
         static native int lsetxattr(byte[] path, byte[] name, byte[] value, long size, int flags);
 
         static native int lremovexattr(byte[] path, byte[] name);
 
-        static native long readlink(byte[] path, byte[] target, long size);
+        static native long readlink(byte[] path, ByteBuffer target, long size);
 
         static native int symlink(byte[] target, byte[] path);
 
@@ -83,22 +91,23 @@ public record Metadata(
         if (!Native.isAvailable()) {
             return Files.readSymbolicLink(link).toString();
         }
-        byte[] buffer = BUFFER.get();
-        return text(buffer, checked(C.readlink(Tree.terminated(link), buffer, buffer.length), link));
+        ByteBuffer buffer = BUFFER.get();
+        return text(buffer, checked(C.readlink(Tree.terminated(link), buffer, buffer.capacity()), link));
     }
 
     private static Map<String, String> attributes(Path file) throws IOException {
         byte[] path = Tree.terminated(file);
-        byte[] buffer = BUFFER.get();
+        ByteBuffer buffer = BUFFER.get();
+        // The kernel would allocate a buffer of the given size, and most files have no attributes.
         long length = C.llistxattr(path, buffer, 0);
         if (length == 0 || (length < 0 && com.sun.jna.Native.getLastError() == EOPNOTSUPP)) {
             return Map.of();
         }
         Map<String, String> attributes = new TreeMap<>();
-        for (String name : text(buffer, checked(C.llistxattr(path, buffer, buffer.length), file))
+        for (String name : text(buffer, checked(C.llistxattr(path, buffer, buffer.capacity()), file))
                 .split("\0")) {
-            if (name.matches("(?s)(user|trusted|security)\\..*|system\\.posix_acl_.*")) {
-                long size = C.lgetxattr(path, terminated(name), buffer, buffer.length);
+            if (COPIED.matcher(name).matches()) {
+                long size = C.lgetxattr(path, terminated(name), buffer, buffer.capacity());
                 if (size >= 0 || com.sun.jna.Native.getLastError() != ENODATA) {
                     attributes.put(name, text(buffer, checked(size, file)));
                 }
@@ -160,8 +169,8 @@ public record Metadata(
         checked(C.utimensat(Libc.AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW), file);
     }
 
-    private static String text(byte[] bytes, int length) {
-        return new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
+    private static String text(ByteBuffer bytes, int length) {
+        return StandardCharsets.ISO_8859_1.decode(bytes.slice(0, length)).toString();
     }
 
     private static byte[] terminated(String text) {
