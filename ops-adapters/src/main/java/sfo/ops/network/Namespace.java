@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -131,7 +132,20 @@ public record Namespace(Optional<String> name) {
 
     /** Runs {@code work} on another thread in this namespace. Sockets that it opens stay in the namespace. */
     public <T> T call(Callable<T> work, Call call) throws HostException {
-        Future<T> task = THREADS.submit(() -> {
+        return await(submit(work), call);
+    }
+
+    /** Like {@link #call}, with a thread for each piece of work. */
+    public <T> List<T> callAll(List<Callable<T>> work, Call call) throws HostException {
+        List<T> results = new ArrayList<>();
+        for (Future<T> task : work.stream().map(this::submit).toList()) {
+            results.add(await(task, call));
+        }
+        return results;
+    }
+
+    private <T> Future<T> submit(Callable<T> work) {
+        return THREADS.submit(() -> {
             enter();
             try {
                 return work.call();
@@ -139,6 +153,9 @@ public record Namespace(Optional<String> name) {
                 OWN.enter();
             }
         });
+    }
+
+    private <T> T await(Future<T> task, Call call) throws HostException {
         try {
             // The margin lets the work report its own, more specific timeout.
             return task.get(call.left().toMillis() + 200, TimeUnit.MILLISECONDS);

@@ -2,10 +2,13 @@ package sfo.ops.share.smb;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -14,11 +17,16 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Share;
 
 /**
- * Probes a group's SMB shares as an anonymous client inside the group's network namespace. All shares use one
+ * Probes a group's SMB shares as an anonymous client inside the group's network namespace. Many shares use one
  * connection, because a standard client takes longer to start than the server.
  */
 public final class SmbProbe {
     private static final int PORT = 445;
+    /** A connection has its own process in Samba, whose start takes about as long as probing this many shares. */
+    private static final int FEWEST_PER_CONNECTION = 50;
+
+    private static final int MOST_CONNECTIONS = Math.min(4, Runtime.getRuntime().availableProcessors());
+
     private static final String LOOPBACK = "127.0.0.1";
     private static final String NONEXISTENT_NAME = ".sfo-probe";
     /**
@@ -62,15 +70,16 @@ public final class SmbProbe {
         List<Share> local = shares.stream()
                 .filter(s -> !reachable || !s.clients().isEmpty())
                 .toList();
-        if (!open.isEmpty()) {
-            errors.putAll(Namespace.of(group)
-                    .call(() -> session(group, address, open, lookUp, call), call.forSeriesOf(open.size())));
-        }
-        if (!local.isEmpty()) {
-            errors.putAll(Namespace.of(group)
-                    .call(() -> session(group, LOOPBACK, local, lookUp, call), call.forSeriesOf(local.size())));
-        }
+        List<Callable<Map<String, String>>> sessions = new ArrayList<>();
+        divide(open).forEach(some -> sessions.add(() -> session(group, address, some, lookUp, call)));
+        divide(local).forEach(some -> sessions.add(() -> session(group, LOOPBACK, some, lookUp, call)));
+        Namespace.of(group).callAll(sessions, call.forSeriesOf(shares.size())).forEach(errors::putAll);
         return errors;
+    }
+
+    private static Stream<List<Share>> divide(List<Share> shares) {
+        int each = Math.max(FEWEST_PER_CONNECTION, Math.ceilDiv(shares.size(), MOST_CONNECTIONS));
+        return shares.stream().gather(Gatherers.windowFixed(each));
     }
 
     private static Map<String, String> session(
