@@ -199,13 +199,17 @@ public record SmbClients(Exec exec, GroupServers servers) {
     }
 
     List<Session> sessions(Server server, Call call) throws HostException {
+        JsonNode listed = status(server, call, "--processes", "--numeric").path("sessions");
+        if (listed.isEmpty()) {
+            return List.of();
+        }
         Map<String, Set<String>> shares = new HashMap<>();
         for (JsonNode tree : status(server, call, "--shares").path("tcons")) {
             shares.computeIfAbsent(tree.path("session_id").asText(), id -> new TreeSet<>())
                     .add(tree.path("service").asText());
         }
         List<Session> sessions = new ArrayList<>();
-        for (JsonNode session : status(server, call, "--processes", "--numeric").path("sessions")) {
+        for (JsonNode session : listed) {
             // For example, ipv4:10.0.0.7:49152.
             String address = session.path("hostname").asText().replaceAll("^ipv[46]:|:\\d+$", "");
             sessions.add(new Session(

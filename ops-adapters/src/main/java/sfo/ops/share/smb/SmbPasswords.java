@@ -65,7 +65,8 @@ public final class SmbPasswords {
      */
     public void set(String group, Path state, String user, String password, Call call) throws HostException {
         String twice = password + "\n" + password + "\n";
-        if (users(group, state, call).contains(user)) {
+        boolean exists = users(group, state, call).contains(user);
+        if (exists) {
             run(group, state, twice, call, "smbpasswd", "-c", "-s", "-a", user);
         } else {
             run(
@@ -82,7 +83,9 @@ public final class SmbPasswords {
                     rid(user, call));
         }
         flush(state, call);
-        disconnect(group, user, call);
+        if (exists) {
+            disconnect(group, user, call);
+        }
     }
 
     /**
