@@ -12,9 +12,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.harness.Browser;
+import sfo.it.cluster.Unchecked;
 import sfo.it.scenario.HostFiles;
 
 /**
@@ -28,7 +30,7 @@ record DailyBenchmark(Benchmark bench, int scale) {
     private static final String LISTEN = "sfo.http.listen = \"127.0.0.1:7802\"";
     private static final String HTTP = "http://127.0.0.1:7802/";
 
-    /** A round removes what it has added. PASSWORD stands for a file, and # for the round. */
+    /** A round removes what it has added. DIR stands for the directory of the input files, and # for the round. */
     private static final String COMMANDS = """
             members
             group show demo
@@ -56,29 +58,54 @@ record DailyBenchmark(Benchmark bench, int scale) {
             plugin list
             alert list
             cert show
+            help
+            audit demo
+            audit demo --user nobody
+            volume found
+            apply DIR/demo.conf --dry-run
             share create demo e --smb --guest --path e --create-directories
             share set demo e --smb --read-only
             share destroy demo e --smb -y
             share create demo f --nfs --path f --create-directories --client 10.77.0.0/24
             share destroy demo f --nfs -y
-            user add demo guest# --password PASSWORD
-            user passwd demo guest# --password PASSWORD
+            user add demo guest# --password DIR/password
+            user passwd demo guest# --password DIR/password
             user set demo guest# --group staff
             user remove demo guest# -y
             target set demo vm --client 10.77.0.#/32
+            target create demo other# --client 10.77.0.0/24 --size 16M
+            target grow demo other# --size 32M -y
+            target destroy demo other# -y
             job create demo weekly --scrub --at @weekly
             job set weekly --at @monthly
             job disable weekly
             job destroy weekly -y
             snapshot create tank one
+            snapshot mount tank one
+            snapshot unmount tank one
             snapshot destroy tank one -y
             backup now
+            volume grow tank --size +64M -y
+            volume create demo/more# --size 256M --fs btrfs
+            volume destroy demo/more# -y
             """;
 
     private static final String ROUTES = """
             status members history check/demo plan/demo volumes shares targets services backups plugins certificates
             alerts services/demo clients/demo quotas/demo access/demo/smb/s cluster cluster/lists charts/demo/tank
             snapshots/demo outlook overview""";
+
+    /** The requests of the dashboard's dialogs. Running an action takes as long as its command. */
+    private static final String DIALOGS = """
+            plan {"action": "share-destroy", "group": "demo", "fields": {"name": "s1", "protocol": "smb"}}
+            plan {"action": "user-remove", "group": "demo", "fields": {"name": "user1"}}
+            browse {"action": "snapshot-browse", "group": "demo", "fields": {"name": "s1", "volume": "tank", "path": "files/1"}}
+            browse {"action": "audit", "group": "demo"}
+            """;
+
+    /** Fills the audit log with this many deletions. */
+    private static final String FILL_AUDIT = "seq -f '2026-01-01T00:00:00.000000+00:00 a smbd[1]: //user1//10.77.0.50//"
+            + "|unlinkat|ok|" + TANK + "/teams/s1/report %.0f.txt' $0 >>" + TANK + "/.sfo/audit/changes";
 
     private static final String PAGES =
             "volumes charts clients shares users targets services snapshots history backups system overview";
@@ -111,6 +138,7 @@ record DailyBenchmark(Benchmark bench, int scale) {
             fill(cluster);
             commands(cluster);
             routes(cluster.node("b"));
+            dialogs(cluster.home());
             pages(cluster);
             bench.repeat("copies", run -> copies(cluster.home(), run));
         }
@@ -129,14 +157,17 @@ record DailyBenchmark(Benchmark bench, int scale) {
         Node a = cluster.home();
         a.sh("mkdir -p /srv/vault $(seq -f " + TANK + "/teams/s%g " + 20 * scale + ")");
         Path shares = ShareBenchmark.writeNumbered(cluster, "smb.conf", 20 * scale, "[s#]\npath = /old/s#");
-        a.sfo.must("share import demo " + shares + " --root /old=tank:teams -y");
+        double importingShares = millis(() -> command(a, "share import demo " + shares + " --root /old=tank:teams -y"));
         Path users = ShareBenchmark.writeNumbered(cluster, "users.csv", 25 * scale, "user#");
         a.sh("sed -i 1iname " + users);
-        a.sfo.must("user import demo " + users + " -y");
+        double importingUsers = millis(() -> command(a, "user import demo " + users + " -y"));
+        bench.add(name("sfo share import, which starts Samba"), "ms", importingShares, 0);
+        bench.add(name("sfo user import"), "ms", importingUsers, 0);
         a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 16M");
         a.sfo.must("job create demo offsite --sync --at @monthly --to /srv/vault");
         script(a, List.of("perl", "-e", CREATE_FILES, TANK + "/files", String.valueOf(10_000 * scale)));
         IntStream.rangeClosed(1, 30 * scale).forEach(number -> a.sfo.must("snapshot create tank s" + number));
+        script(a, List.of("sh", "-ec", FILL_AUDIT, String.valueOf(25_000 * scale)));
         cluster.awaitReady(a);
     }
 
@@ -149,7 +180,11 @@ record DailyBenchmark(Benchmark bench, int scale) {
                 run -> COMMANDS.lines().forEach(line -> {
                     bench.add(name(STATUS), "ms", millis(() -> command(a, "status")), 0);
                     Node node = line.matches("(check|plan) .*") ? cluster.peerOf(a) : a;
-                    String typed = line.replace("#", String.valueOf(run)).replace("PASSWORD", password.toString());
+                    if (line.startsWith("apply")) {
+                        Unchecked.run(() -> Files.writeString(cluster.folder().resolve("demo.conf"), a.sfo.must("export demo").out()));
+                    }
+                    String typed = line.replace("#", String.valueOf(run))
+                            .replace("DIR", cluster.folder().toString());
                     double took = millis(() -> command(node, typed));
                     add("sfo " + line.substring(0, Math.min(line.length(), 40)), took, STATUS);
                 }));
@@ -163,8 +198,36 @@ record DailyBenchmark(Benchmark bench, int scale) {
     }
 
     private void get(Node node, String route) {
-        String seconds = node.output("curl", "-fsS", "-o", "/dev/null", "-w", "%{time_total}", HTTP + route);
-        add("GET /" + route, Double.parseDouble(seconds) * 1e3, STATUS);
+        request(node, "GET /" + route, HTTP + route);
+    }
+
+    private void dialogs(Node node) {
+        String token = node.sfo
+                .must("dashboard set --storage-actions on")
+                .json()
+                .at("/body/storageToken")
+                .asText();
+        bench.repeat(
+                "dialogs",
+                _ -> DIALOGS.lines().forEach(line -> {
+                    String[] parts = line.split(" ", 2);
+                    String name = "POST " + parts[0] + " " + line.split("\"", -1)[3];
+                    request(
+                            node,
+                            name,
+                            "-H",
+                            "X-Operator-Token: " + token,
+                            "--json",
+                            parts[1],
+                            HTTP + "api/v1/actions/" + parts[0]);
+                }));
+    }
+
+    private void request(Node node, String name, String... arguments) {
+        String[] argv = Stream.concat(
+                        Stream.of("curl", "-fsS", "-o", "/dev/null", "-w", "%{time_total}"), Stream.of(arguments))
+                .toArray(String[]::new);
+        add(name, Double.parseDouble(node.output(argv)) * 1e3, STATUS);
     }
 
     private void pages(Cluster cluster) throws IOException {
