@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.UUID;
 
 /**
  * An anonymous SMB session over one TCP connection (MS-SMB2, MS-NLMP). It implements only what is needed to connect to
@@ -97,6 +98,9 @@ final class Smb2 implements AutoCloseable {
         // Offer dialects 2.1, 3.0 and 3.0.2, which need no negotiate contexts. Signing is enabled but not required.
         ByteBuffer negotiate = bytes(42);
         negotiate.putShort((short) 36).putShort((short) 3).putShort((short) 1);
+        // Samba passes connections with the same client GUID to one process, and loses one if that is exiting.
+        UUID client = UUID.randomUUID();
+        negotiate.putLong(12, client.getMostSignificantBits()).putLong(20, client.getLeastSignificantBits());
         negotiate.putInt(8, CAN_PERSIST_HANDLES).position(36);
         negotiate.putShort((short) 0x210).putShort((short) 0x300).putShort((short) 0x302);
         need("negotiation", ask(NEGOTIATE, negotiate), 0);

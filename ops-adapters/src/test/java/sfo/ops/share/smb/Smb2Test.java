@@ -40,6 +40,22 @@ class Smb2Test {
     }
 
     @Test
+    void eachConnectionIsAnotherClient() throws IOException {
+        assertThat(clientGuid()).hasSize(16).isNotEqualTo(clientGuid());
+    }
+
+    private static byte[] clientGuid() throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            assertThatThrownBy(() -> new Smb2(InetAddress.getLoopbackAddress(), server.getLocalPort(), 200))
+                    .hasMessageContaining("timed out");
+            try (Socket client = server.accept()) {
+                client.getInputStream().skipNBytes(4 + Smb2.HEADER + 12);
+                return client.getInputStream().readNBytes(16);
+            }
+        }
+    }
+
+    @Test
     void usesSambasStatusNames() {
         assertThat(Smb2.words(0xC00000CC)).isEqualTo("NT_STATUS_BAD_NETWORK_NAME");
         assertThat(Smb2.words(0xC0000123)).isEqualTo("SMB status 0xC0000123");
