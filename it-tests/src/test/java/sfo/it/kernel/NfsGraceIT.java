@@ -110,6 +110,8 @@ class NfsGraceIT extends Scenario {
     }
 
     private static List<String> awaited(Node active) {
-        return active.sfo.status().group().path("reasons").findValuesAsText("resource");
+        return active.sfo.status().group().path("reasons").findValuesAsText("resource").stream()
+                .filter(resource -> resource.startsWith("nfs-client:"))
+                .toList();
     }
 }
