@@ -218,7 +218,7 @@ public record SmbClients(Exec exec, GroupServers servers) {
                     address,
                     shares.getOrDefault(session.path("session_id").asText(), Set.of())));
         }
-        return sessions;
+        return List.copyOf(sessions);
     }
 
     static long pid(JsonNode session) {
