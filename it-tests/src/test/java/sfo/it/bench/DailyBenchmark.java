@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
-import sfo.it.harness.Browser;
 import sfo.it.cluster.Unchecked;
+import sfo.it.harness.Browser;
 import sfo.it.scenario.HostFiles;
 
 /**
@@ -181,7 +181,9 @@ record DailyBenchmark(Benchmark bench, int scale) {
                     bench.add(name(STATUS), "ms", millis(() -> command(a, "status")), 0);
                     Node node = line.matches("(check|plan) .*") ? cluster.peerOf(a) : a;
                     if (line.startsWith("apply")) {
-                        Unchecked.run(() -> Files.writeString(cluster.folder().resolve("demo.conf"), a.sfo.must("export demo").out()));
+                        Unchecked.run(() -> Files.writeString(
+                                cluster.folder().resolve("demo.conf"),
+                                a.sfo.must("export demo").out()));
                     }
                     String typed = line.replace("#", String.valueOf(run))
                             .replace("DIR", cluster.folder().toString());
