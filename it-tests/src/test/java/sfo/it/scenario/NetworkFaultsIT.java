@@ -87,7 +87,7 @@ class NetworkFaultsIT extends Scenario {
     private void recreateNic() throws IOException {
         a.sh("ip link del eth0");
         a.sfo.awaitReason("NOT-SERVED");
-        a.sfo.await("the interface is missed", status -> status.toString().matches(".*(interface|of) fo0.*"));
+        a.sfo.await("the interface is missed", status -> status.toString().contains("NIC eth0 for fo0 does not exist"));
         cluster.real().lab.addClientNic("a");
     }
 
