@@ -69,18 +69,22 @@ final class Smb2 implements AutoCloseable {
      * @throws IOException with the server's status if it refuses
      */
     Smb2(InetAddress server, int port, int millis) throws IOException {
-        this(server, port, millis, true);
+        this(server, port, millis, UUID.randomUUID(), true);
     }
 
-    /** Connects and negotiates the protocol. Opens a session only if {@code withSession} is true. */
-    Smb2(InetAddress server, int port, int millis, boolean withSession) throws IOException {
+    /**
+     * Connects and negotiates the protocol. Opens a session only if {@code withSession} is true.
+     *
+     * @param client Samba passes connections of one client to the same process, and loses one if that is exiting
+     */
+    Smb2(InetAddress server, int port, int millis, UUID client, boolean withSession) throws IOException {
         try {
             socket.setSoTimeout(millis);
             socket.setTcpNoDelay(true);
             socket.connect(new InetSocketAddress(server, port), millis);
             out = socket.getOutputStream();
             in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-            negotiate();
+            negotiate(client);
             if (withSession) {
                 open();
             }
@@ -94,12 +98,10 @@ final class Smb2 implements AutoCloseable {
         return STATUS.getOrDefault(status, String.format("SMB status 0x%08X", status));
     }
 
-    private void negotiate() throws IOException {
+    private void negotiate(UUID client) throws IOException {
         // Offer dialects 2.1, 3.0 and 3.0.2, which need no negotiate contexts. Signing is enabled but not required.
         ByteBuffer negotiate = bytes(42);
         negotiate.putShort((short) 36).putShort((short) 3).putShort((short) 1);
-        // Samba passes connections with the same client GUID to one process, and loses one if that is exiting.
-        UUID client = UUID.randomUUID();
         negotiate.putLong(12, client.getMostSignificantBits()).putLong(20, client.getLeastSignificantBits());
         negotiate.putInt(8, CAN_PERSIST_HANDLES).position(36);
         negotiate.putShort((short) 0x210).putShort((short) 0x300).putShort((short) 0x302);

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
@@ -51,7 +52,7 @@ public final class SmbProbe {
 
     /** Negotiates the protocol, which needs no domain controller. Call in the group's network namespace. */
     public static void ping(InetAddress server, int millis) throws IOException {
-        new Smb2(server, PORT, millis, false).close();
+        new Smb2(server, PORT, millis, UUID.randomUUID(), false).close();
     }
 
     /** Checks only that the shares exist, which is half the work of {@link #ask}. */

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,6 +40,8 @@ class PersistentHandlesTest extends Sandbox {
     private static final int SHARE_ALL = 7;
     private static final int PERSISTENT = 2;
     private static final byte BATCH_OPLOCK = 9;
+    /** A client keeps its GUID when it reconnects. */
+    private static final UUID CLIENT = UUID.randomUUID();
 
     private final ServerHost host = new ServerHost(this, "smbd");
     private List<String> zfs = List.of();
@@ -174,7 +177,8 @@ class PersistentHandlesTest extends Sandbox {
     }
 
     private Smb2 connect(String share) throws Exception {
-        Smb2 client = host.client.call(() -> new Smb2(InetAddress.getByName(ServerHost.ADDRESS), 445, 20_000), call());
+        Smb2 client = host.client.call(
+                () -> new Smb2(InetAddress.getByName(ServerHost.ADDRESS), 445, 20_000, CLIENT, true), call());
         atEnd(client::close);
         assertThat(client.tree(ServerHost.ADDRESS, share)).isZero();
         return client;
