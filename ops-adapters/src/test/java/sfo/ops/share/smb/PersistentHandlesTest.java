@@ -118,7 +118,9 @@ class PersistentHandlesTest extends Sandbox {
                         call());
         host.open();
         ByteBuffer request = request(1).putInt(24 + 4, continuous.equals("yes") ? PERSISTENT : 0);
-        ByteBuffer handle = handle(create(connect("one"), "file", SHARE_NOTHING, BATCH_OPLOCK, request));
+        // A durable handle needs the oplock, but Samba grants no persistent handle with one.
+        byte oplock = continuous.equals("yes") ? 0 : BATCH_OPLOCK;
+        ByteBuffer handle = handle(create(connect("one"), "file", SHARE_NOTHING, oplock, request));
 
         new SmbClients(EXEC, host.servers("a"))
                 .apply(Set.of(new SmbClients.Membership("nobody", "staff", joined)), call());
